@@ -1,7 +1,5 @@
 """Setup for every test: isolates it from the user's settings, and fails it on unhandled event loop errors."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import itertools

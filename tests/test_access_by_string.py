@@ -1,7 +1,5 @@
 """Members that the source names in a string, where a rename would select a fallback instead of raising an error."""
 
-from __future__ import annotations
-
 import ast
 from dataclasses import fields
 from functools import cached_property

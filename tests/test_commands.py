@@ -1,7 +1,5 @@
 """A forked command behaves like a new process, and never replaces the first real start."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

@@ -1,7 +1,5 @@
 """The configuration reference is complete, and the manual's examples of config.toml are valid."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Every configuration in the connection pages loads, and means what its page says. Nothing here opens a connection."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from pathlib import Path

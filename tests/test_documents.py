@@ -1,7 +1,5 @@
 """Documents are true to the code: names, paths, links, messages and the manual page."""
 
-from __future__ import annotations
-
 import ast
 import doctest
 import importlib

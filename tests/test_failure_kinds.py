@@ -1,7 +1,5 @@
 """Code decides by a failure's kind or class, so that rewording a message cannot change behaviour."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The random-input test tells a frozen program from a slow one."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

@@ -1,7 +1,5 @@
 """`@frozen` and `@mutable` classes behave like the standard library's dataclasses."""
 
-from __future__ import annotations
-
 import copy
 import inspect
 import pickle

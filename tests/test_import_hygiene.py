@@ -1,7 +1,5 @@
 """Every part loads only what it needs, seen from a fresh interpreter."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import pytest

@@ -1,7 +1,5 @@
 """How dev.py and the installation behave on a host that lacks something."""
 
-from __future__ import annotations
-
 import runpy
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """`dev.py ktui-at` runs a commit's own code and libraries. The repository here has a ktui that reports on itself."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Each import contract that `dev.py lint` checks catches a violation."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The checks of the random-fault test reject wrong screens. A check that matches nothing would always pass."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import Mock

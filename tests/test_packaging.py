@@ -1,7 +1,5 @@
 """The version and the lock files agree with `pyproject.toml`."""
 
-from __future__ import annotations
-
 import importlib.metadata
 import re
 import tomllib

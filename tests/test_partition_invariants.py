@@ -1,7 +1,5 @@
 """The invariants of the network partition tests notice wrong claims, and excuse only what ktui cannot know."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A host that cannot run the tests on real servers gets one sentence instead of many failures."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The `compare` shard notices what a script would notice, and accepts only what its list expects."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

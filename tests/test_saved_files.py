@@ -1,7 +1,5 @@
 """Every user-written file parses the same however it was saved, or gets a clear error."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """How tests are distributed to the xdist workers."""
 
-from __future__ import annotations
-
 import os
 import re
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Only `test-all` takes a new seed each day, and every run says which seed it used."""
 
-from __future__ import annotations
-
 import os
 from datetime import UTC, datetime
 

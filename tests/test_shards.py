@@ -1,7 +1,5 @@
 """The shards of `test-all` together run every test exactly once."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

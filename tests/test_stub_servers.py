@@ -1,7 +1,5 @@
 """A stub server that has stopped has no connections, threads or tasks left."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

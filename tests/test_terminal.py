@@ -1,7 +1,5 @@
 """The `Terminal` test helper: its screen, responses, measurements and cleanup."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

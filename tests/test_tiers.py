@@ -1,7 +1,5 @@
 """Each command runs the tests of its tiers, and a run lists the unmarked tests that are slow."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support import slow_tests, sweeps

@@ -1,7 +1,5 @@
 """Only `TimeLookup` sends ListOffsets for a timestamp, because the offset -1 in a response proves nothing."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Typed or pasted values parse the same in any spacing and case. Times and filters have their own tests."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """The virtual clock skips idle time and ignores pauses, but never skips past a thread or a process."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import sys

@@ -1,7 +1,5 @@
 """Walks the command line, for the pages that are generated from its help."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterable, Iterator
 

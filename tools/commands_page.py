@@ -1,7 +1,5 @@
 """Generates `docs/reference/commands.md` from the help of the command line."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from itertools import groupby

@@ -4,8 +4,6 @@ Broker 2 is killed, a consumer group gets stuck on one partition, a connector fa
 controller is killed, and broker 3 hangs until it is fenced. Then everything recovers.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import math

@@ -3,8 +3,6 @@
 As a program: ``python tools/distributions.py FOLDER`` builds into FOLDER; exit code 1 if contents differ.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

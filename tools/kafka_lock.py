@@ -1,7 +1,5 @@
 """Write the sandbox's lock file for a Kafka version: ``python -m tools.kafka_lock 4.4.0``."""
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from pathlib import Path

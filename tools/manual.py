@@ -1,7 +1,5 @@
 """Write the man page ``docs/ktui.1`` and the generated reference pages: ``python -m tools.manual``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Generates the table in `docs/reference/metrics.md` from the metrics that `ktui watch` declares."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.watch import watcher

@@ -1,7 +1,5 @@
 """Generates `docs/reference/permissions.md` from the registry of permissions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.acls.model import ResourceKind

@@ -1,7 +1,5 @@
 """Traffic that surges, drops and stops, so that the sparklines in the screenshots have something to show."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Iterator, Mapping

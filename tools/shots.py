@@ -1,7 +1,5 @@
 """Screenshots of the main screens, taken from a real sandbox cluster: `python3 dev.py shots`."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -3,8 +3,6 @@
 As a program: ``python tools/single_file.py ELSEWHERE FILE``; ELSEWHERE holds the environment ``venv``.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Checks the conventions that ruff has no rule for. `dev.py lint` runs this."""
 
-from __future__ import annotations
-
 import ast
 import re
 import sys

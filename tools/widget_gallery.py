@@ -1,7 +1,5 @@
 """Shows the widgets with sample topics, rates and text: `.venv/bin/python -m tools.widget_gallery`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Hashable
 from datetime import UTC

@@ -1,7 +1,5 @@
 """The line in `ktui demo` that suggests what to press next."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from ktui.adapters.problems.model import ProblemKind

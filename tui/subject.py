@@ -1,7 +1,5 @@
 """What a row stands for. Keys, filters, the key bar and the help all read this one value."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from enum import StrEnum
 from typing import Final, NamedTuple

@@ -7,8 +7,6 @@ Describe, and AlterConfigs implies DescribeConfigs. The super users and that def
 which clients cannot read. A few operations can also be granted on another resource (`indirect_grants.py`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from enum import StrEnum

@@ -5,8 +5,6 @@ CIDR ranges (KIP-1276). That depends only on the broker's release: metadata.vers
 create such an ACL, so a range stored by an earlier release takes effect on each broker as it is upgraded.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network

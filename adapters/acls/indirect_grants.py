@@ -7,8 +7,6 @@ Kafka accepts either permission, so a Deny on one resource does not override an 
 - Write on any topic replaces IdempotentWrite on Cluster since Kafka 2.8 (KIP-679).
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.acls.releases import are_at_least

@@ -1,7 +1,5 @@
 """Defines ACLs, SCRAM users and quotas as immutable values."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import StrEnum

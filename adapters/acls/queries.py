@@ -1,7 +1,5 @@
 """Fetches ACLs, SCRAM users and quotas from any broker."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.acls.model import AclEntry, Quota, ScramUser

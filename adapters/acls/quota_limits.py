@@ -1,7 +1,5 @@
 """Defines the quota types with their Kafka keys and display names, and formats their values."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

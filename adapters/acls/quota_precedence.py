@@ -3,8 +3,6 @@
 This follows `DefaultQuotaCallback` in Kafka's ClientQuotaManager. Each quota type is resolved separately.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Compares the brokers' releases with the one that changed an authorization rule."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

@@ -1,7 +1,5 @@
 """The values that `BrokerAdmin` returns."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ktui.adapters.cluster.model import Mode

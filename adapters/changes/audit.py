@@ -4,8 +4,6 @@ The intent is written before a change and the result after it. A change whose in
 made.
 """
 
-from __future__ import annotations
-
 import contextlib
 import getpass
 import json

@@ -1,7 +1,5 @@
 """Backs up topics through an `BrokerAdmin`. A deletion proceeds only if its backups are proven complete."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager

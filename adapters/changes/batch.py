@@ -3,8 +3,6 @@
 Every change still passes through `ChangeExecutor`, with its own guards, recheck and audit entries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import nullcontext
 from dataclasses import replace

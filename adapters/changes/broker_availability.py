@@ -1,7 +1,5 @@
 """Finds the brokers that cannot take a new replica as usual, because they are cordoned or fenced."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Sends the deletions of several resources concurrently, and reports them as one outcome."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Mapping
 

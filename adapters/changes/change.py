@@ -1,7 +1,5 @@
 """The types that all changes share: their subject, required permissions and confirmation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import StrEnum
 from typing import Final

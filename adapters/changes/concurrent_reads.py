@@ -1,7 +1,5 @@
 """Best-effort requests that run concurrently, such as one to each broker."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable
 
 from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, Unknown, best_effort

@@ -1,7 +1,5 @@
 """Tells a config value that is known to be meant from a bare number that is probably in the wrong unit."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.requests.topic_defaults import PARENTS

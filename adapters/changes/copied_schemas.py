@@ -1,7 +1,5 @@
 """Checks that the target's registry has the schemas of the records that `produce` or a restore copies."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Collection
 from functools import partial

@@ -1,7 +1,5 @@
 """Applies the plans of a list of new topics in batches, each of which is one request."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import asynccontextmanager

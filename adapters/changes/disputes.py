@@ -1,7 +1,5 @@
 """Describes a topic whose records are about to be destroyed, when the brokers may disagree about it."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

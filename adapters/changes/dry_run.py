@@ -1,11 +1,9 @@
 """Has Kafka validate a planned change, where that is possible, permitted and harmless."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.changes.broker_availability import read_fenced
 from ktui.adapters.changes.change import Change
@@ -20,9 +18,9 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, WrongClusterError
 from ktui.adapters.common.request_errors import kafka_error
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.executor import ChangeExecutor
+lazy from ktui.adapters.acls.quota_precedence import CLIENT, USER
+lazy from ktui.adapters.acls.requests.client_quotas import describe_quotas
+lazy from ktui.adapters.changes.executor import ChangeExecutor
 
 NO_VALIDATION: Final = "Kafka has no way to validate this kind of change"
 _NO_VERDICT: Final = frozenset({ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER})
@@ -120,9 +118,6 @@ def _doubt(
 
 async def is_validation_charged(context: PlanContext) -> bool:
     """Return whether a validation is known to count toward a mutation quota. Only KRaft charges it."""
-    from ktui.adapters.acls.quota_precedence import CLIENT, USER
-    from ktui.adapters.acls.requests.client_quotas import describe_quotas
-
     if context.identity.mode is Mode.ZOOKEEPER:
         return False
     reading = context.admin.client.on_any_broker(ApiKey.DESCRIBE_CLIENT_QUOTAS, describe_quotas)

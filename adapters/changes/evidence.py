@@ -3,8 +3,6 @@
 An operation gathers `ChangeEvidence`, and only `evaluate_evidence` evaluates it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import KW_ONLY
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The single entry point for changing a cluster. It plans, guards, audits and sends each change."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import copy

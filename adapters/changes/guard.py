@@ -1,7 +1,5 @@
 """The safeguards that every change must pass, whichever screen or command it comes from."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import field
 from enum import StrEnum

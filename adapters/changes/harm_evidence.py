@@ -1,7 +1,5 @@
 """Reads the evidence of a harm check. A failed read is a value of its own, which cannot pass for "nothing found"."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Mapping
 
 from ktui.adapters.changes.optional_reads import optional_timeout_s

@@ -6,8 +6,6 @@ turns an `Unread` into `Unmeasured`. It first tries other evidence that the prin
 refusal teaches people to confirm everything.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import field, replace
 from enum import Enum, StrEnum, auto
@@ -129,7 +127,7 @@ class HarmCheck:
         return HarmCheck(found, measure)
 
 
-AskAboutHarms = Callable[[Sequence[Harm], Confirmation], Awaitable[str | None]]
+type AskAboutHarms = Callable[[Sequence[Harm], Confirmation], Awaitable[str | None]]
 """Shows harms that were found in a change's input, and returns the user's confirmation, if there is one."""
 
 

@@ -1,7 +1,5 @@
 """Finds the values that configs inherit: in a new topic, or once their overrides are deleted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Sends the creations of several topics in one request. Each remains a change with its own checks and outcome."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from contextvars import ContextVar

@@ -1,12 +1,10 @@
 """`BrokerAdmin`, through which operations read and change a cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
@@ -49,13 +47,13 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.polling.releases import infer_release
-
-if TYPE_CHECKING:
-    from ktui.adapters.groups.directory import GroupDirectory
-    from ktui.adapters.groups.listed_groups import ListedGroups
-    from ktui.adapters.groups.model import GroupListing
-    from ktui.adapters.records.writing.buffered_writer import BufferedWriter
-
+lazy from ktui.adapters.client.producer import Producer
+lazy from ktui.adapters.client.requests.produce import may_write_to
+lazy from ktui.adapters.groups.directory import GroupDirectory
+lazy from ktui.adapters.groups.listed_groups import ListedGroups
+lazy from ktui.adapters.groups.model import GroupListing
+lazy from ktui.adapters.groups.requests.describe_groups import group_operations
+lazy from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
 SERVER_TIMEOUT_FRACTION: Final = 0.6
 """The fraction of a request's timeout that the server may use, so that its response arrives before the client
@@ -286,10 +284,6 @@ class BrokerAdmin:
 
     async def writer(self, topic: TopicDescription, segment_bytes: int | None) -> BufferedWriter:
         """Create a buffered writer for the topic that respects its `max.message.bytes`, if that can be read."""
-        # Imported lazily: most changes write no records.
-        from ktui.adapters.client.producer import Producer
-        from ktui.adapters.records.writing.buffered_writer import BufferedWriter
-
         largest = topic.max_message_bytes
         if largest is None:
             largest = unknown_to_none(await best_effort(self._max_message_bytes(topic.name)))
@@ -337,8 +331,6 @@ class BrokerAdmin:
         if kind is SubjectKind.GROUP:
             return await self._group_operations(name)
         if kind is SubjectKind.TRANSACTIONAL_ID:
-            from ktui.adapters.client.requests.produce import may_write_to  # It loads the batch builder.
-
             probe = partial(may_write_to, transactional_id=name)
             may_write = await self.client.on_any_broker(ApiKey.END_TXN, probe)
             return frozenset({AclOperation.WRITE} if may_write else ())
@@ -368,16 +360,11 @@ class BrokerAdmin:
         return _unless_refused(await (await self._group_directory()).find(names))
 
     async def _group_directory(self) -> GroupDirectory:
-        # Imported lazily: the help of every change command loads this module.
-        from ktui.adapters.groups.directory import GroupDirectory
-
         identity = await self.confirmed_identity()
         return GroupDirectory(self.client, identity.brokers, broker_timeout_s=optional_timeout_s())
 
     async def _group_operations(self, name: str) -> frozenset[AclOperation] | None:
         """Return the principal's authorized operations on a group, or None if they are unknown."""
-        from ktui.adapters.groups.requests.describe_groups import group_operations
-
         # Overlooking a group only leaves its permissions unknown, which is not worth a wait.
         listed = await self.listed_group(name)
         if listed is None or (kind := listed.type) is None:

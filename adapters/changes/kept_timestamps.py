@@ -1,7 +1,5 @@
 """Predicts whether retention would delete a record at once, because the record keeps an old timestamp."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from typing import Final

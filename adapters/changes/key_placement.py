@@ -22,10 +22,13 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
 from ktui.adapters.records.writing.new_records import NewRecord, line_prefix
 from ktui.frozen import frozen
+lazy from ktui.adapters.changes.dlq.targets import best_fit, sampled_keys
+lazy from ktui.adapters.dlq.topic_log import TopicLog
+lazy from ktui.adapters.records.decoding.formats import is_text
+lazy from ktui.adapters.records.record import Record
 
 if TYPE_CHECKING:
     from ktui.adapters.records.partitioning.learner import PartitionerFit
-    from ktui.adapters.records.record import Record
 
 AUTO: Final = "auto"
 _SAMPLED_PARTITIONS: Final = 8
@@ -179,8 +182,6 @@ class KeyPlacement:
         )
 
     def _binary_share(self) -> float:
-        from ktui.adapters.records.decoding.formats import is_text
-
         return sum(not is_text(key) for key in self.samples) / len(self.samples) if self.samples else 0.0
 
     def text_key_warning(self) -> str:
@@ -203,9 +204,6 @@ async def sample_key_placement(
     admin: BrokerAdmin, topic: TopicDescription, *, is_compacted: bool | None, within_s: float
 ) -> KeyPlacement:
     """Read the offsets and then the newest records of a few partitions, allowing `within_s` for each step."""
-    # Imported lazily: the readers are slow to load, and most input needs no sample.
-    from ktui.adapters.dlq.topic_log import TopicLog
-
     log = TopicLog(admin, topic)
     denials = list[AuthorizationError]()
 
@@ -243,8 +241,6 @@ async def sample_key_placement(
 def _infer_placement(
     topic: TopicDescription, records: Iterable[Record], *, is_compacted: bool | None
 ) -> KeyPlacement:
-    from ktui.adapters.changes.dlq.targets import best_fit, sampled_keys
-
     newest = sorted(records, key=lambda record: record.timestamp, reverse=True)
     # Tombstones may come from an earlier attempt with the wrong partitioner, so they are the last resort.
     samples = sampled_keys(record for record in newest if record.value is not None) or sampled_keys(newest)

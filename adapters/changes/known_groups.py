@@ -1,17 +1,12 @@
 """Lets the changes to many groups share one listing, which would otherwise cost as much as all groups for each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.shared_reads import batch_of
-
-if TYPE_CHECKING:
-    from ktui.adapters.groups.model import GroupListing
+lazy from ktui.adapters.groups.model import GroupListing
 
 _KNOWN: ContextVar[dict[str, GroupListing]] = ContextVar("_KNOWN")
 

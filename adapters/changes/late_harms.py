@@ -1,7 +1,5 @@
 """Confirms and audits the harms that a plan cannot predict, because they depend on a stream of input."""
 
-from __future__ import annotations
-
 import asyncio
 import shlex
 from collections.abc import Callable, Sequence

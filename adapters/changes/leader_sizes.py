@@ -1,7 +1,5 @@
 """Reads the sizes of partitions from their leaders."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from ktui.adapters.client.client import KafkaClient, known_values

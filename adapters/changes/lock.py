@@ -1,7 +1,5 @@
 """The write lock of a production cluster, which refuses changes until the user unlocks it for a limited time."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable

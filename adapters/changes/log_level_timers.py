@@ -1,7 +1,5 @@
 """Restores log levels that were set for a limited time. Kafka has no such timer, so ktui must keep running."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import threading

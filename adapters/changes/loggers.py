@@ -1,7 +1,5 @@
 """Reads a broker's loggers, and works out which loggers inherit their level from which."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Detects timestamps that were typed where an offset is expected. As offsets, they would lie past every record."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

@@ -1,20 +1,15 @@
 """Lets a command follow all that its executors plan and apply, whichever handler drives them."""
 
-from __future__ import annotations
-
 import asyncio
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+lazy from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 
 
 class ChangeObserver(Protocol):
     def planned(self, plan: ChangePlan) -> None: ...
-
     def finished(self, plan: ChangePlan, result: ChangeOutcome | BaseException) -> None: ...
 
 

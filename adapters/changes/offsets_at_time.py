@@ -1,7 +1,5 @@
 """Turns the time in a change into offsets, and refuses the change if any of them is unknown."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from ktui.adapters.client.client import KafkaClient, all_values

@@ -1,7 +1,5 @@
 """The base class of the operations in `operations/`, and the contexts in which they plan and apply changes."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext
@@ -48,7 +46,7 @@ from ktui.adapters.common.state_directory import (
 from ktui.adapters.polling.scope import CHANGE, LIVE, Scope
 from ktui.frozen import frozen
 
-ReportProgress = Callable[[ChangeProgress], None]
+type ReportProgress = Callable[[ChangeProgress], None]
 
 
 @frozen

@@ -1,7 +1,5 @@
 """Best-effort requests for information that a change can do without. They return UNKNOWN on failure."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """Refuses a plan whose facts someone else has changed while the user was reviewing it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.changes.guard import GuardName

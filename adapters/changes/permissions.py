@@ -1,7 +1,5 @@
 """Finds missing permissions before a change is sent, from the authorized operations that brokers report."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import Final
 
@@ -19,8 +17,8 @@ _ERROR_CODES: Final = {
     SubjectKind.GROUP: ErrorCode.GROUP_AUTHORIZATION_FAILED,
     SubjectKind.TRANSACTIONAL_ID: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 }
-_Resource = tuple[SubjectKind, str]
-_Granted = dict[_Resource, frozenset[AclOperation] | None]
+type _Resource = tuple[SubjectKind, str]
+type _Granted = dict[_Resource, frozenset[AclOperation] | None]
 
 
 async def missing_permissions(

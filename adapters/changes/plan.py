@@ -1,7 +1,5 @@
 """The values that describe a change from its draft and plan to its progress and outcome."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import field

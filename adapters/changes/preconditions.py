@@ -3,8 +3,6 @@
 If a fact cannot be read again, the change is refused, unless the fact is advisory and no records are at stake.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
@@ -19,7 +17,7 @@ from ktui.adapters.common.request_errors import PreconditionError
 from ktui.frozen import frozen
 
 type Read[T] = Callable[[BrokerAdmin], Awaitable[T]]
-Objections = tuple[tuple[str, ...], tuple[GuardRefusal, ...]]
+type Objections = tuple[tuple[str, ...], tuple[GuardRefusal, ...]]
 """Warnings and refusals. Unlike an exception, they let the user see the rest of the plan."""
 
 
@@ -58,7 +56,7 @@ class Precondition[T]:
             raise findings[1][0].as_error()
 
 
-Preconditions = Iterable[Precondition[Any]]
+type Preconditions = Iterable[Precondition[Any]]
 
 
 def unreadable_error(what: str, reason: str) -> GuardError:

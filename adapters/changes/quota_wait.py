@@ -3,8 +3,6 @@
 Any wait outdates the checks that allowed a request, so they are repeated just before it leaves.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress

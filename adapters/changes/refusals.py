@@ -1,7 +1,5 @@
 """Turns Kafka error codes into messages that say what was refused, why, and which permission or setting is needed."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode

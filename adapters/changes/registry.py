@@ -3,8 +3,6 @@
 An operation is imported on first use, because all of them together take 10 MB and a fifth of a second.
 """
 
-from __future__ import annotations
-
 import re
 from collections import UserDict
 from collections.abc import Callable, Mapping

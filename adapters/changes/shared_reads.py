@@ -1,7 +1,5 @@
 """Lets the changes of one list share their reads, so that each change can keep its own plan and checks."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Formats a change as a shell command for ktui or for Kafka's own tools."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from dataclasses import replace

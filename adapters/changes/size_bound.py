@@ -1,7 +1,5 @@
 """Bounds the size of a partition by its offsets, for a principal or a broker that cannot report the size."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.types import OffsetRange

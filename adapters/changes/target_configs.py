@@ -1,7 +1,5 @@
 """Reads the configs of a topic that records are about to be written to. A producer often lacks the permission."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ktui.adapters.changes.change import SubjectKind

@@ -1,7 +1,5 @@
 """Checks before a change that a topic exists and is still the one that the plan was made for."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin

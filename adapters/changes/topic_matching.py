@@ -1,7 +1,5 @@
 """Expands the patterns of a change, by stricter rules than those of a read."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin

@@ -1,7 +1,5 @@
 """Finds the changes whose intent has no result in the audit log. A killed process leaves no other record."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

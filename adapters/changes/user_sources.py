@@ -1,7 +1,5 @@
 """Shares the reads about topics' users among all parts of one plan, and among plans that are made together."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """Says what a change to a topic does to its users. `groups/readers.py` adds the lag of its consumer groups."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final

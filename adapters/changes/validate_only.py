@@ -1,8 +1,6 @@
 """Keeps validate-only requests away from the servers that might apply them."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -11,9 +9,7 @@ from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import NotSupportedError
 from ktui.adapters.polling.releases import infer_release
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.admin import ClusterInfo
+lazy from ktui.adapters.changes.admin import ClusterInfo
 
 EARLY_KRAFT: Final = ("2.8", "3.0", "3.1", "3.2")
 """The releases whose KRaft controllers apply some requests despite validateOnly."""

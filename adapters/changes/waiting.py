@@ -3,8 +3,6 @@
 Only the state that a server reports counts, never the response to the change alone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection
 from functools import partial
 from typing import Final

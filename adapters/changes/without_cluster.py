@@ -4,8 +4,6 @@ These changes send nothing to Kafka, but every guard still applies. If a cluster
 reported, the change is refused.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import Any, cast
 
@@ -16,7 +14,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConfigError
 
-ClusterIdFetcher = Callable[[], Awaitable[str | None]]
+type ClusterIdFetcher = Callable[[], Awaitable[str | None]]
 """A function that returns the ID of the underlying Kafka cluster, as a Connect worker reports it."""
 
 

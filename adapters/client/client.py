@@ -1,7 +1,5 @@
 """`KafkaClient`: sends each request to the broker that must serve it, on the right lane, and retries it safely."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
@@ -73,6 +71,8 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.common.steps import run_steps
+lazy from ktui.adapters.client.follower_addresses import check_follower_address
+lazy from ktui.adapters.client.wrong_addresses import check_address
 
 type Send[T] = Callable[[Link], Awaitable[T]]
 """A function that sends a request over a link and returns the decoded response, like those in `requests/`."""
@@ -229,14 +229,10 @@ class KafkaClient:
 
     async def wrong_address(self, broker: int) -> str | None:
         """Return a message if a broker's address leads to another broker. Raises AdapterError without a response."""
-        from ktui.adapters.client.wrong_addresses import check_address
-
         return await check_address(self._pool, broker, self._timeout_s)
 
     async def wrong_follower_address(self, broker: int, topic: TopicDescription) -> str | None:
         """Return a message if a follower's address responds as the topic's leader. Raises AdapterError."""
-        from ktui.adapters.client.follower_addresses import check_follower_address
-
         return await check_follower_address(self._pool, broker, topic, self._timeout_s)
 
     async def doubt_about(self, name: str) -> Doubt | None:

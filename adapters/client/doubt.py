@@ -1,7 +1,5 @@
 """The reason why metadata is unconfirmed or disputed. Confirmed metadata has no doubt."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from ktui.frozen import frozen

@@ -1,7 +1,5 @@
 """Tests whether a follower's address leads to a leader, for a principal that may not describe broker configs."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from ktui.adapters.client.connections.lane import Lane

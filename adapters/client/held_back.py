@@ -8,8 +8,6 @@ behind the start of the next for as long as that is open. Its marker proves the 
 batches without a wait.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, NamedTuple
@@ -21,7 +19,7 @@ from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.errors import AdapterError
 
-Pace = Callable[[int], Awaitable[None]]
+type Pace = Callable[[int], Awaitable[None]]
 """A function that counts the bytes of a response, and returns when the next fetch may be sent."""
 _POLL_INTERVAL_S: Final = 0.2
 _PARTITION_BYTES: Final = 1 << 20

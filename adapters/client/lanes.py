@@ -1,7 +1,5 @@
 """The lane that each kind of request travels on."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

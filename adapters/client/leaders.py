@@ -1,7 +1,5 @@
 """Routing to partition leaders: split a request by leader, and follow the leaders that move."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence

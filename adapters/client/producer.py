@@ -1,7 +1,5 @@
 """`Producer`: writes record batches to partition leaders with acks=all, idempotently or in transactions."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Spreads blocking reads over the brokers. A team shares its bootstrap address, so that broker would get them all."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """`PartitionReader` and its `Fetcher`: the one way to fetch records outside the tail and the metadata log."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial

@@ -5,8 +5,6 @@ a group are idempotent, so they also follow a moving coordinator. NOT_COORDINATO
 follow an append, so if no later attempt succeeds, the response counts as lost.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

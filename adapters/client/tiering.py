@@ -1,7 +1,5 @@
 """Finds the part of a log that can be fetched without making the broker read tiered storage."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The values that the client takes and returns: partitions, topics and offset ranges."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import field

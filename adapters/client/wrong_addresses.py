@@ -1,7 +1,5 @@
 """Tests which broker an address leads to. No response names its sender, but a broker describes only its own configs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Tracks which brokers are registered, and which are expected but missing."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Final

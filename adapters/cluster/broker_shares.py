@@ -1,7 +1,5 @@
 """Counts the leaders, replicas and in-sync replicas on each broker, and updates the counts as partitions change."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 

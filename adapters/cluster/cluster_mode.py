@@ -3,8 +3,6 @@
 Brokers see only one side of a migration, whereas ZooKeeper sees both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import field, replace
 

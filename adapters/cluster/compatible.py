@@ -1,7 +1,5 @@
 """Recognizes what is specific to servers that speak the Kafka protocol but are not Apache Kafka."""
 
-from __future__ import annotations
-
 from typing import Final
 
 KAFKA_COMPATIBLE: Final = "Kafka-compatible"

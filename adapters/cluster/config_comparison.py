@@ -1,7 +1,5 @@
 """Compares config values by their meaning, for every plan and every list of differences."""
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal, InvalidOperation
 from typing import Final

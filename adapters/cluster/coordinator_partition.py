@@ -1,7 +1,5 @@
 """Maps a group ID or transactional ID to its partition of the coordinators' internal topic."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from itertools import count
 from typing import Final

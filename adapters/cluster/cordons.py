@@ -1,7 +1,5 @@
 """Decides whether a broker is cordoned (`cordoned.log.dirs`, Kafka 4.3), so that it accepts no new replicas."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, LogDirUsage

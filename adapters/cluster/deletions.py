@@ -4,8 +4,6 @@ In Kafka's `TopicDeletionManager`, a deletion waits while a replica is on a brok
 is being reassigned. It then resumes automatically.
 """
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas

@@ -1,7 +1,5 @@
 """Stores the sizes on disk that brokers report for their log directories."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 

@@ -1,7 +1,5 @@
 """Finds the non-preferred leaders, and counts the partitions that an election would move to each broker."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 

@@ -3,8 +3,6 @@
 Such brokers cannot describe the quorum, and `/controller` keeps naming a KRaft controller that has died.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

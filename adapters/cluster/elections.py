@@ -1,7 +1,5 @@
 """Models the leader candidates of offline partitions, and elections that may have lost records."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ktui.frozen import frozen

@@ -3,8 +3,6 @@
 Events carry data in bulk, so there is never one object for each partition of a cluster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import field
 from enum import Enum, StrEnum

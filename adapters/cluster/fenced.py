@@ -1,7 +1,5 @@
 """Finds the brokers that are down, but on which a KRaft controller still places new replicas."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 
 

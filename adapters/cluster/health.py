@@ -1,7 +1,5 @@
 """Classifies partitions by health and counts them per topic, using pure functions over partition tables."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import fields

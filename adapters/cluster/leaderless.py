@@ -1,7 +1,5 @@
 """Finds the replicas that could still lead an offline partition."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Set
 from itertools import starmap
 from typing import Final, NamedTuple

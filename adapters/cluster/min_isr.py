@@ -5,8 +5,6 @@ kafka.cluster.Partition). Older brokers reject every acks=all write to such a pa
 Kafka-compatible server does is unknown.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

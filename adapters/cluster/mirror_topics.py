@@ -1,7 +1,5 @@
 """The names of MirrorMaker's internal topics and worker groups."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator
 from enum import StrEnum

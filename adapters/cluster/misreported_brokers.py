@@ -1,7 +1,5 @@
 """Finds the brokers for which Kafka's list misleads: it omits some that run, and includes some that do not."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ktui.adapters.cluster.model import (

@@ -4,8 +4,6 @@ Fields named `…_at` or `since` are in seconds since the epoch, by this machine
 None, never 0, and a `ReadFailure` gives the reason.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from enum import StrEnum

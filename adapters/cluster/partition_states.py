@@ -4,8 +4,6 @@ Screens, commands and metrics only format these results. A state is the partitio
 the topic is being deleted, the partition is stalled (`problems/stalls.py`) or there is something to note.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from enum import StrEnum

@@ -3,8 +3,6 @@
 The table consists of consecutive columns of native int32 values. Row i describes partition i.
 """
 
-from __future__ import annotations
-
 import struct
 from array import array
 from collections.abc import Iterable, Iterator, Sequence

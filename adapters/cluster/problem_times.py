@@ -1,7 +1,5 @@
 """Tracks, from snapshot to snapshot, when each unhealthy partition entered its current health class."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import field
 from typing import Final
@@ -12,7 +10,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings, changed
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.frozen import mutable
 
-KnownProblems = dict[int, tuple[PartitionClass, float | None]]
+type KnownProblems = dict[int, tuple[PartitionClass, float | None]]
 """The class of each unhealthy partition and the time when it was first seen, by partition index."""
 
 

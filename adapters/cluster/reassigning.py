@@ -3,8 +3,6 @@
 As in Kafka's metric and in `kafka-topics.sh` (KIP-352), such a partition is not under-replicated.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable
 

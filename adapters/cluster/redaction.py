@@ -1,7 +1,5 @@
 """Masks sensitive config values, for sources that read configs directly from storage, including passwords."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.events import SENSITIVE

@@ -1,7 +1,5 @@
 """Defines a reducer's saved state, from which another process can resume."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Defines the callbacks that a reducer invokes while it applies events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic

@@ -7,8 +7,6 @@ numbers from columns of bytes. Larger sets are numbered sequentially.
 The lookup tables only grow. Any thread may read them, and writers hold the lock.
 """
 
-from __future__ import annotations
-
 import sys
 from array import array
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ Metadata lists such brokers until a controller notices that they are gone. That 
 if no controller is left or no broker can report the change.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Collection, Mapping
 from itertools import compress, count

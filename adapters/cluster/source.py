@@ -1,7 +1,5 @@
 """Defines the protocols between metadata sources and the code that consumes their events."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import Protocol
 

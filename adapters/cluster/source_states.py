@@ -1,7 +1,5 @@
 """Stores the latest state from each source, and selects the best source that is not stale for each field."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import field, replace
 from typing import Final

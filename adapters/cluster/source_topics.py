@@ -1,7 +1,5 @@
 """Stores the topics that one source reports, combined with the topic settings reported separately."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Final, NamedTuple

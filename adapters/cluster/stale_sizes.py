@@ -1,7 +1,5 @@
 """Finds the sizes and disk figures that are unknown or out of date, because their broker has failed to report them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

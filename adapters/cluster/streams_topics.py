@@ -1,7 +1,5 @@
 """The names that Kafka Streams gives to its internal topics."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Formats topic IDs."""
 
-from __future__ import annotations
-
 import base64
 
 

@@ -5,8 +5,6 @@ The rules come from `org.apache.kafka.common.internals.Topic`: MAX_NAME_LENGTH i
 from an existing one only in those characters.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

@@ -3,8 +3,6 @@
 A change replaces only one chunk, and rows are located by running totals, so no list of rows is needed.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Suggests the setting that makes an unreachable advertised address usable."""
 
-from __future__ import annotations
-
 import json
 from typing import Final
 

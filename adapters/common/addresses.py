@@ -1,7 +1,5 @@
 """Parses lists of host:port addresses from options and properties files."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Replaces the content of a file so that readers see either the old content or the new, never a part."""
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

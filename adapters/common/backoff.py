@@ -1,12 +1,11 @@
 """When to try again: growing delays, time limits, and the state for reconnects and for rejected credentials."""
 
-from __future__ import annotations
-
 import math
 import random
 import time
 from collections.abc import Callable, Iterator
 from typing import Final, Self
+lazy import asyncio
 
 from ktui.adapters.common.errors import ConnectError
 from ktui.frozen import frozen
@@ -69,8 +68,6 @@ class Attempts:
 
     async def pause(self) -> bool:
         """Sleep until the next attempt and return True, or return False if the limit has passed."""
-        import asyncio  # The sandbox's commands start faster without it.
-
         if (pause_s := self._next_pause_s()) is None:
             return False
         await asyncio.sleep(pause_s)

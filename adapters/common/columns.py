@@ -3,8 +3,6 @@
 Each is a few passes that run in C, which is ten times as fast as a Python call for each cell.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from itertools import islice

@@ -1,7 +1,5 @@
 """Variants of `asyncio.gather` and `asyncio.shield` that clean up after a failure or a cancellation."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Iterable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Runs blocking calls that may hang for minutes on daemon threads, which do not delay the process's exit."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

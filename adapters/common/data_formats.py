@@ -1,7 +1,5 @@
 """The user's choice of how to interpret keys and values: a format, or a decoder command."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import StrEnum
 from typing import Final

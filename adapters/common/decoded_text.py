@@ -1,7 +1,5 @@
 """The result types for decoding a record's key or value into text."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import field
 from enum import StrEnum

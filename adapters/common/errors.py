@@ -2,8 +2,6 @@
 the boundary.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum, StrEnum, auto
 from typing import NamedTuple, Self

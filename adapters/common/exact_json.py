@@ -2,8 +2,6 @@
 than a float.
 """
 
-from __future__ import annotations
-
 import json
 from codecs import BOM_UTF8
 from collections import Counter

@@ -1,7 +1,5 @@
 """Hooks that run before the console exits. The console exits with `os._exit`, which skips `atexit`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

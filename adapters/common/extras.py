@@ -1,7 +1,5 @@
 """The advice for a missing optional dependency."""
 
-from __future__ import annotations
-
 
 def requires_extra(extra: str) -> str:
     """Return the end of a sentence whose subject needs this extra."""

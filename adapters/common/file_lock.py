@@ -1,7 +1,5 @@
 """The lock that keeps two processes from writing the same file or directory."""
 
-from __future__ import annotations
-
 import fcntl
 
 

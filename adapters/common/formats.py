@@ -4,8 +4,6 @@ Sizes use powers of 1,024, as `df` does. Rates use powers of 1,000, in which thr
 written so that `parse_size_bytes` reads the same amount back.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

@@ -4,8 +4,6 @@ The CLI starts with collection disabled until it knows which command to run. The
 so that none of them delays a key press.
 """
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Lets one task of a background event loop wait for the UI, while the loop's other tasks keep running."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final, Protocol
 from weakref import WeakKeyDictionary

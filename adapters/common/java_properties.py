@@ -1,12 +1,12 @@
 """Parses Java .properties files the way `java.util.Properties.load` does."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import field
 from pathlib import Path
 from typing import Final
+
+lazy import javaproperties
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import (
@@ -17,6 +17,7 @@ from ktui.adapters.common.text_files import (
     typographic_quote_message,
 )
 from ktui.frozen import frozen
+lazy from ktui.adapters.common.other_formats import find_other_format
 
 MAX_PROPERTIES_BYTES: Final = 1 << 20
 _TRIM_CHARACTERS: Final = "".join(map(chr, range(33)))
@@ -71,8 +72,6 @@ def read_properties(
     about a format. One of the lowercase `known` keys shows that the file is what the caller expects. The values
     of the `literal` keys have no escapes.
     """
-    from ktui.adapters.common.other_formats import find_other_format
-
     text = read_text(path, largest=MAX_PROPERTIES_BYTES)
     entries = parse_properties(_escape_literal_values(text, literal), str(path))
     if any(normalize_key(key) in known for key in entries):
@@ -99,8 +98,6 @@ def read_broker_properties(path: str | Path) -> Mapping[str, PropertyEntry]:
 
 def parse_properties(text: str, what: str) -> Mapping[str, PropertyEntry]:
     """Parse properties text and return its entries by key. `what` names the source in error messages."""
-    import javaproperties
-
     entries: dict[str, PropertyEntry] = {}
     line = 1
     try:

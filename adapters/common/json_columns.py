@@ -1,20 +1,18 @@
 """Serializes columns as JSON. The text is that of the `json` module, but msgspec writes it where the two agree."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence
 from json.encoder import encode_basestring_ascii
 from typing import Final
 
+lazy from msgspec.json import encode
+
 _NEEDS_ESCAPE: Final = re.compile(r"[^\x00-\x7e]+")
 
 
 def dump_plain_json(contents: Sequence[object]) -> list[str]:
     """Serialize each value as compact JSON. They must not contain floats or bytes, which msgspec spells differently."""
-    from msgspec.json import encode  # The console does not need it until records are decoded or exported.
-
     return list(map(bytes.decode, map(encode, contents)))
 
 

@@ -1,7 +1,5 @@
 """Reads JSON files that users write or edit, and reports syntax errors with their line and column."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Remembers interrupted work on disk for its next attempt, because a lost terminal never shows the message."""
 
-from __future__ import annotations
-
 import hashlib
 import time
 from contextlib import suppress

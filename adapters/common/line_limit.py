@@ -1,7 +1,5 @@
 """The length at which a terminal in canonical mode silently cuts a line."""
 
-from __future__ import annotations
-
 import sys
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Masks sensitive fields or whole values of records before they are shown, copied or exported."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -10,6 +8,8 @@ from functools import lru_cache
 from itertools import repeat
 from json.encoder import encode_basestring, encode_basestring_ascii
 from typing import Any, Final, NamedTuple
+
+lazy from msgspec import Raw, json
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import (
@@ -40,9 +40,9 @@ _LOSSY_FORMS: Final = (TextForm.PROTOBUF, TextForm.KAFKA, TextForm.MSGPACK, Text
 _CONTAINERS: Final = (dict, list)
 _MAX_CONTAINERS: Final = 300
 """The number of objects and lists up to which JSON is certain not to be nested too deeply to display."""
-_Paths = Sequence[tuple[PathStep, ...]]
+type _Paths = Sequence[tuple[PathStep, ...]]
 _Header = tuple[str, bytes | None]
-HiddenValues = Callable[[], Sequence[str] | None]
+type HiddenValues = Callable[[], Sequence[str] | None]
 """Returns the casefolded values that masks hide in a record, or None if they cannot be told apart."""
 
 
@@ -122,8 +122,6 @@ def mask_texts(
     rules: Sequence[MaskRule], like: DecodedText, texts: Sequence[str | bytes]
 ) -> list[MaskedText | None]:
     """Mask texts that are read like another one. None stands for an unusual text, which needs `Masks.apply`."""
-    from msgspec import Raw, json  # The console does not need it until records are decoded or exported.
-
     paths = _paths_for(rules, like)
     if not paths:
         return [MaskedText(MASK, None)] * len(texts)

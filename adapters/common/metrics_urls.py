@@ -1,7 +1,5 @@
 """Parses the brokers' metrics URLs. Errors never quote a URL, which may contain a password."""
 
-from __future__ import annotations
-
 from urllib.parse import quote, urlsplit
 
 

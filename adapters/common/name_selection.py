@@ -1,7 +1,5 @@
 """Selects topics or groups by the names and patterns that a user gives to a command."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

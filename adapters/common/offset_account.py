@@ -1,7 +1,5 @@
 """The account of the offsets that a tail, count, export or backup has passed."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

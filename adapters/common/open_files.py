@@ -1,7 +1,5 @@
 """Manages the process's limit on open files, which every connection counts against."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import resource

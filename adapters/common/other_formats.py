@@ -1,7 +1,5 @@
 """Recognizes files that are mistaken for Java properties, as which almost any text parses."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

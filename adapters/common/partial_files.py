@@ -1,10 +1,9 @@
 """The files that this process has begun and not finished. `os._exit` skips the `finally` blocks of their writers."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
+lazy import tempfile
 
 _MAX_NAME_LENGTH: Final = 50
 _PARTIAL: Final[set[Path]] = set()
@@ -20,8 +19,6 @@ class PartialFile:
     @staticmethod
     def beside(final: Path) -> tuple[int, PartialFile]:
         """Create a private file whose name shows that it is unfinished, and return its descriptor. Raises OSError."""
-        import tempfile  # Every command loads this module.
-
         descriptor, name = tempfile.mkstemp(".partial", f"{final.name[:_MAX_NAME_LENGTH]}.", final.parent)
         return descriptor, PartialFile(Path(name))
 

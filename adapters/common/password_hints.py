@@ -1,7 +1,5 @@
 """Finds invisible characters that are probably in a password by accident."""
 
-from __future__ import annotations
-
 from ktui.adapters.common.secret import Secret
 
 

@@ -1,7 +1,5 @@
 """The loop of every poller, and the list of running loops that a refresh uses."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from abc import ABC, abstractmethod

@@ -1,7 +1,5 @@
 """Builds the command that runs a module of this very ktui in a new process."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

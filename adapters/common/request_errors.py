@@ -1,7 +1,5 @@
 """The errors with which ktui itself rejects a request, before or instead of the cluster."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 from ktui.adapters.common.errors import RequestError

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, NamedTuple
+lazy import asyncio
 
 if TYPE_CHECKING:
     from ktui.adapters.common.last_attempt import LastAttempt
@@ -60,8 +61,6 @@ def track(
 
     `last_attempt` keeps the report beyond this process, until a later attempt finishes.
     """
-    import asyncio  # Slow to import, and the console loads this module before its first frame.
-
     work = RunningWork(title, message, last_attempt)
     is_cancelled = False
     with suppress(RuntimeError):  # A plain thread has no task to cancel.

@@ -1,7 +1,5 @@
 """Local schema files, for topics that have no schema registry."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from os.path import basename
 

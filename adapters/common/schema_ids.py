@@ -1,7 +1,5 @@
 """Recognizes the schema registry ID of a key or value, which is in its first bytes or in a header."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart

@@ -1,7 +1,5 @@
 """Text that must never reach a screen, a log, a recording or a crash report."""
 
-from __future__ import annotations
-
 from typing import NoReturn
 
 

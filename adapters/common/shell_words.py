@@ -1,7 +1,5 @@
 """Joins arguments into a `ktui` command that can be pasted into a shell, whatever the names in it."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 

@@ -6,10 +6,15 @@ administrator may have chosen. `StateFile` ignores errors, so the journals and t
 Most commands load this module, so it imports its libraries on first use.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final, cast
+lazy import json
+lazy import logging
+
+lazy import msgspec
+lazy import platformdirs
+
+lazy from ktui.adapters.common.atomic_file import write_atomically
 
 MALFORMED: Final = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
 """What parsing raises for damaged JSON, or for JSON of the wrong shape."""
@@ -17,8 +22,6 @@ MALFORMED: Final = (ValueError, LookupError, TypeError, AttributeError, Overflow
 
 def default_state_directory() -> Path:
     """Return the user's state directory for ktui, which may not exist yet."""
-    import platformdirs
-
     return platformdirs.user_state_path("ktui", appauthor=False)
 
 
@@ -35,8 +38,6 @@ def make_private_directory(directory: Path) -> None:
 
 def write_private(path: Path, data: bytes, *, sync: bool = False) -> None:
     """Replace a file atomically, creating its directory. With `sync`, it survives a power loss. Raises OSError."""
-    from ktui.adapters.common.atomic_file import write_atomically
-
     make_private_directory(path.parent)
     write_atomically(path, data, mode=0o600, sync=sync)
 
@@ -55,8 +56,6 @@ class StateFile[T]:
 
     def load(self) -> T | None:
         """Return the content, or None if the file is missing. One that is unusable is also logged."""
-        import json  # Unlike msgspec's parser, it accepts `Infinity` and lone surrogates.
-
         try:
             document = json.loads(self.path.read_bytes())
             return cast("T", document) if self._shape is object else convert_document(document, self._shape)
@@ -68,8 +67,6 @@ class StateFile[T]:
 
     def save(self, content: T, *, sync: bool = False) -> bool:
         """Replace the content, and return whether that worked. Only the first of successive failures is logged."""
-        import json
-
         text = json.dumps(content, separators=(",", ":"), default=_to_builtins)
         try:
             write_private(self.path, text.encode(), sync=sync)
@@ -82,15 +79,11 @@ class StateFile[T]:
         return True
 
     def _warn(self, verb: str, error: Exception) -> None:
-        import logging
-
         logging.getLogger(__name__).warning("cannot %s %s: %s", verb, self.path, error)
 
 
 def convert_document[T](document: object, shape: type[T]) -> T:
     """Check parsed JSON against a type and convert it. Raises ValueError."""
-    import msgspec
-
     try:
         return msgspec.convert(document, shape, strict=False)  # Also accepts 3.0 for an integer.
     except msgspec.ValidationError as error:  # Not a ValueError in every supported version.
@@ -98,6 +91,4 @@ def convert_document[T](document: object, shape: type[T]) -> T:
 
 
 def _to_builtins(value: object) -> object:
-    import msgspec
-
     return msgspec.to_builtins(value)

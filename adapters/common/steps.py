@@ -1,7 +1,5 @@
 """Runs long computations incrementally, as generators that yield to the event loop between short steps."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from heapq import merge

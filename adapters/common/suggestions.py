@@ -4,8 +4,6 @@ Messages are plain strings in the public API. The renderer therefore remembers w
 gets the commands back from `split_commands` instead of guessing where they end.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Reads user-supplied text files: UTF-8 with an optional byte-order mark, and any line endings."""
 
-from __future__ import annotations
-
 import codecs
 import io
 import json

@@ -1,7 +1,5 @@
 """Matches topic names against patterns with a shell's wildcards, for profiles and commands alike."""
 
-from __future__ import annotations
-
 import re
 from fnmatch import fnmatchcase
 from typing import Final

@@ -4,8 +4,6 @@ The GIL makes two busy threads take turns, which would double the response time 
 checks here between steps of a few milliseconds.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Parses the URLs of HTTP servers, including any credentials in them."""
 
-from __future__ import annotations
-
 import base64
 import re
 import urllib.parse

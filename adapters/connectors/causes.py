@@ -1,7 +1,5 @@
 """Extracts the root cause from a Java stack trace."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Queries several Kafka Connect clusters through one worker each. A hung worker does not block the others."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Sequence
 from functools import partial
@@ -15,6 +13,7 @@ from ktui.adapters.common.request_errors import PreconditionError
 from ktui.adapters.connectors.model import NO_ADDRESS, Connector, deduplicate_clusters, mark_duplicate_names
 from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
 from ktui.frozen import frozen
+lazy from ktui.adapters.client.connections.guarded_profiles import with_masks
 
 STRAGGLER_TIMEOUT_S: Final = 3.0
 """The time to wait for the remaining workers after the first one has responded."""
@@ -56,7 +55,6 @@ def create_workers(target: ConnectionConfig) -> tuple[ConnectWorker, ...]:
 def _masks_for(target: ConnectionConfig, cluster_id: str | None) -> Sequence[MaskRule]:
     if not target.guarded_profiles:
         return target.mask_rules
-    from ktui.adapters.client.connections.guarded_profiles import with_masks
 
     return with_masks(target, cluster_id).mask_rules
 

@@ -1,7 +1,5 @@
 """Reads a connector's config from a JSON file in the REST API's format, or from a properties file."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A connector's config, in masked form for display and in full for sending to a worker."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import field
 from typing import Any, Final
@@ -12,7 +10,7 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.secrets import has_masked_credentials, mask_config, mask_secrets
 from ktui.frozen import frozen
 
-ConfigSecrets = Mapping[str, Secret]
+type ConfigSecrets = Mapping[str, Secret]
 """Config values by name. Every value is a `Secret`, so that none is logged or stored by accident."""
 INVALID_CONFIG_STATUS: Final = 400
 

@@ -1,7 +1,5 @@
 """Finds the record that made a sink connector fail, from its stack trace or its committed offsets."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re
@@ -34,7 +32,7 @@ _FETCH_BYTES: Final = 1 << 18
 _MAX_SCANNED_RECORDS: Final = 2_000
 """The maximum number of records scanned per partition. By default, a sink polls 500 at a time."""
 _MAX_PARTITIONS: Final = 50
-IsUnreadable = Callable[[bytes], bool]
+type IsUnreadable = Callable[[bytes], bool]
 
 
 class FailedRecordLocation(NamedTuple):

@@ -3,8 +3,6 @@
 Kafka Connect keeps reporting a dead worker's tasks as running for several minutes (five by default).
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

@@ -1,7 +1,5 @@
 """The data model for connectors and their tasks, as reported by Connect workers."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Connector offsets: consumer group offsets for a sink, and connector-defined positions for a source."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Mapping, Sequence
@@ -21,7 +19,7 @@ _OFFSET = "kafka_offset"
 _MASKED_CREDENTIALS: Final = "://***@"
 _OFFSET_PATTERN: Final = re.compile(r"\s*(.+?)\s*:\s*(\d+)\s*=\s*(\d+)\s*")
 
-NormalizedFields = frozenset[tuple[str, str]]
+type NormalizedFields = frozenset[tuple[str, str]]
 
 
 @frozen

@@ -1,7 +1,5 @@
 """Polls Connect workers and publishes their connectors for the cluster state."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time
@@ -31,11 +29,11 @@ _IDLE_FACTOR: Final = 3
 _MIN_HURRIED_PAUSE_S: Final = 1.0
 """The traffic limit does not cover HTTP, and each refresh also allows another attempt with rejected credentials."""
 
-ReadTimes = Callable[[Sequence[Connector]], Awaitable[Mapping[InstanceId, float] | None]]
+type ReadTimes = Callable[[Sequence[Connector]], Awaitable[Mapping[InstanceId, float] | None]]
 """A function that returns the start times of the states seen in the first poll, or None if they cannot be read yet."""
 
 
-ReadMembers = Callable[[Sequence[Connector]], Awaitable[tuple[Connector, ...]]]
+type ReadMembers = Callable[[Sequence[Connector]], Awaitable[tuple[Connector, ...]]]
 """A function that returns the connectors with their departed workers marked."""
 
 

@@ -1,7 +1,5 @@
 """Derives cluster problems from the connector states that workers report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from math import inf

@@ -1,7 +1,5 @@
 """Converts a Connect worker's JSON responses to connectors, and its HTTP errors to exceptions."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Collection, Mapping

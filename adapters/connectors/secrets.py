@@ -1,7 +1,5 @@
 """Masks the secrets in a connector's config, including where a stack trace repeats them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Tracks when each connector and task entered its current state, which workers do not report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple

@@ -4,8 +4,6 @@ Workers do not report that topic's name, so topics with a likely name are tried.
 agrees with the state that the worker reports.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

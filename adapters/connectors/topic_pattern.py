@@ -1,7 +1,5 @@
 """Matches topic names against a connector's `topics.regex`, which is untrusted and is run on every visible name."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final

@@ -1,7 +1,5 @@
 """Hides the messages in a connector's stack traces if they can quote a record that the profile masks."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -3,8 +3,6 @@
 The connector list is polled repeatedly, so parsed entries are cached and reused while they are unchanged.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re
@@ -48,8 +46,9 @@ from ktui.adapters.connectors.responses import (
     worker_http_error,
 )
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
+lazy from ktui.adapters.connectors.trace_masks import with_masked_traces
 
-PasswordLookup = Callable[[str], frozenset[str] | None]
+type PasswordLookup = Callable[[str], frozenset[str] | None]
 """A function that returns the config names a connector class declares as passwords, or None if that is unavailable."""
 _CLASS: Final = "connector.class"
 _LIST_PATH: Final = "/connectors?expand=status&expand=info"
@@ -155,8 +154,6 @@ class ConnectWorker:
         """Mask the traces, and request the worker's cluster ID only if the result depends on it."""
         if not self._mask_rules:
             return tuple(connectors)
-        # Imported here, because it loads the code that reads records.
-        from ktui.adapters.connectors.trace_masks import with_masked_traces
 
         masked = tuple(with_masked_traces(connector, self._mask_rules) for connector in connectors)
         if self._masks_for is not None and masked != tuple(connectors):

@@ -4,8 +4,6 @@ ktui takes the root cause from the last `Caused by:` line of the stack trace, or
 Numbers and IDs become `#`, as does quoted input in the root cause's message.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

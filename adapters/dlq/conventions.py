@@ -1,7 +1,5 @@
 """The headers that each supported framework adds to a dead letter."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Parses a dead letter's headers to find where the record came from and why it failed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
@@ -30,7 +28,7 @@ _MAX_DIGITS: Final = 18
 _MAX_TIMESTAMP_MS: Final = 250_000_000_000_000
 """A timestamp shortly before the year 9999, the last year that dates can represent."""
 
-RecordId = tuple[int, int, int]
+type RecordId = tuple[int, int, int]
 """A dead letter's partition, offset and timestamp. The timestamp is needed because a truncated or recreated log
 has different records at the same offsets.
 """

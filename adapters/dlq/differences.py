@@ -1,7 +1,5 @@
 """Compares a dead letter with its original, which can differ because some frameworks serialize the record again."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from ktui.adapters.dlq.dead_letter import DeadLetter, application_headers

@@ -9,8 +9,6 @@ without that key is in format 1, and its dead letters count as sent to an unknow
 "receipts" has `[receipt, count]` pairs in the same order. Older releases ignore it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Masking for headers and dead letters. A dead letter holds another topic's record, so that topic's masks apply too."""
 
-from __future__ import annotations
-
 from binascii import a2b_base64
 from collections.abc import Sequence
 from functools import lru_cache

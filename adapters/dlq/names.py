@@ -1,7 +1,5 @@
 """Heuristics that recognize dead-letter and retry topics by name. Only a topic's records can confirm the guess."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Fetches the original record of a dead letter from the location named in its headers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -4,8 +4,6 @@ Each run bumps the epoch of the topic's transactional ID. The file holds the pro
 unbroken series of this journal's runs, beginning at epoch 0.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from ktui.adapters.common.state_directory import StateFile

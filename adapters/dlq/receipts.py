@@ -1,7 +1,5 @@
 """Records where dead letters were written, to detect a target topic that was recreated or truncated since."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Reads a topic's committed records: one block, the newest records, or all partitions merged by timestamp."""
 
-from __future__ import annotations
-
 import asyncio
 import heapq
 from collections import deque

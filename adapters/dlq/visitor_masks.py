@@ -1,7 +1,5 @@
 """The masks for the visitors of `ktui serve`. See `records/visitors.py`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Detect brokers that joined, left, restarted or changed state between successive broker lists."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import field
 

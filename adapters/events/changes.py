@@ -1,7 +1,5 @@
 """Store many topic and partition changes in columns. An entry is created only when its row is requested."""
 
-from __future__ import annotations
-
 from array import array
 from collections import Counter
 from collections.abc import Iterable, Mapping

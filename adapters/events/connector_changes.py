@@ -1,7 +1,5 @@
 """Detect connectors and tasks that failed or recovered between polls, and add them to the timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import field
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Detect controller moves, and the loss and recovery of the quorum leader."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

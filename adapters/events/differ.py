@@ -1,7 +1,5 @@
 """Compare topics before and after an event, and produce change rows. Only rows whose columns differ are examined."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import replace
 from typing import Final

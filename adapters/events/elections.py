@@ -6,8 +6,6 @@ An election is therefore certainly unclean only if nothing can have been missed:
 have expanded the ISR, or the partition epoch advanced by exactly one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 

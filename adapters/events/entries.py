@@ -1,7 +1,5 @@
 """Define a timeline entry: one change with its kind, time, subject, old and new values, and cause."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Protocol
 

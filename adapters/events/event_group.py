@@ -1,7 +1,5 @@
 """Define the immutable timeline that screens read, and its event groups: each is one cause with its effects."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, fields

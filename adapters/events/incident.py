@@ -1,7 +1,5 @@
 """Define the mutable state of an incident: its reported and held-back entries, and how it ended."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field, replace
 

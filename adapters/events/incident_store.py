@@ -1,7 +1,5 @@
 """Retain incidents within a memory limit, evicting the oldest first and counting the dropped entries."""
 
-from __future__ import annotations
-
 from ktui.adapters.events.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.events.incident import Incident
 

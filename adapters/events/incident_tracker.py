@@ -3,8 +3,6 @@
 Every change is displayed immediately, but reporting it to listeners waits briefly for its cause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import field
 from typing import Final
@@ -35,7 +33,7 @@ MAX_GAP_S: Final = 2.0
 MAX_DURATION_S: Final = 60.0
 """The maximum duration of an incident without a known cause."""
 
-EntryListener = Callable[[EntryBatch], None]
+type EntryListener = Callable[[EntryBatch], None]
 MOVING: Final = PossibleCauses(is_moving=True)
 PARTITIONS: Final = "partitions"
 TOPICS: Final = "topics"

@@ -1,7 +1,5 @@
 """Define the kinds of timeline events."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

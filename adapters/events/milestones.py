@@ -3,8 +3,6 @@
 The timeline files these steps under the broker's departure, which may be hours earlier.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

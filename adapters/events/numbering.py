@@ -1,7 +1,5 @@
 """Numbers event groups from several timelines as one sequence."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import accumulate

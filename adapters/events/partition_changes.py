@@ -1,7 +1,5 @@
 """Classify leader and ISR changes as timeline events, with their possible causes."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final, NamedTuple
 

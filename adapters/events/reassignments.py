@@ -5,8 +5,6 @@ requests, and either can be ahead. A replica change stays pending until the next
 it is still in progress, and a reassignment that has left the list waits for the replicas that show how it ended.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import field
 from typing import Final

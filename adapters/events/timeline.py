@@ -1,7 +1,5 @@
 """Turn the reducer's steps into event groups. Only the source that owns a field reports its changes."""
 
-from __future__ import annotations
-
 import time
 from base64 import urlsafe_b64encode
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence

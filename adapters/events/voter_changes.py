@@ -1,7 +1,5 @@
 """Detect voters that join or leave the KRaft quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.events import Stamp

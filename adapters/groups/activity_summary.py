@@ -1,7 +1,5 @@
 """The immutable conclusions from a group's history that accompany its `GroupDetail`."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition

@@ -1,7 +1,5 @@
 """Fetches first unread records for the poller: with spare traffic only, and never from tiered storage."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections import defaultdict

@@ -3,8 +3,6 @@
 No broker lists such a group, so it looks exactly like a deleted one. This module does no I/O.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure

@@ -1,13 +1,11 @@
 """Keeps the timestamps of fetched batches, so that one fetch serves every group whose offset is in a batch."""
 
-from __future__ import annotations
-
 import time
 from array import array
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.batches.python_reader import read_plain_records
 from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
@@ -17,9 +15,7 @@ from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
 from ktui.frozen import frozen
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.batches.compiled_reader import RawRecord
+lazy from ktui.adapters.client.batches.compiled_reader import RawRecord, iter_record_chunks
 
 MAX_CACHE_BYTES: Final = 4 << 20
 _ENTRY_BYTES: Final = 800
@@ -72,9 +68,6 @@ def read_batch_times(part: RecordSet, batch: RecordBatch, start: int) -> Steps[B
 
 def _record_chunks(data: bytes, batch: RecordBatch) -> Iterable[Sequence[RawRecord]]:
     if batch.magic < 2 or batch.records > _SMALL_BATCH_RECORDS:
-        # Imported lazily: the reader is slow to load.
-        from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
-
         return iter_record_chunks(data, batch)
     body_at = batch.start + HEADER_BYTES
     body = memoryview(data)[body_at : batch.end]

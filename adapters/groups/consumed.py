@@ -3,8 +3,6 @@
 Offsets on a topic that it has dropped remain for days, and their lag only grows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

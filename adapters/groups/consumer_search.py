@@ -1,7 +1,5 @@
 """Collects the groups that consume one topic, coordinator by coordinator. Does no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from ktui.adapters.groups.model import TopicConsumers

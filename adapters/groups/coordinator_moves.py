@@ -1,7 +1,5 @@
 """Distinguishes groups that are moving to another coordinator from deleted ones. No broker lists either."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

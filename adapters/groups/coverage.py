@@ -3,16 +3,12 @@
 Only a partition's leader lists its groups, and no response reveals that a partition was left out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.client import KafkaClient
+lazy from ktui.adapters.client.client import KafkaClient
 
 
 class Coverage(NamedTuple):

@@ -5,8 +5,6 @@ restart. Until then it omits the partition's groups without an error. A listing 
 the broker accepts a probe for it both before and after. The three requests share one round trip.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Fetches the records at the committed offsets in the same round trip as the end offsets, before the lag is known."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 from contextlib import ExitStack

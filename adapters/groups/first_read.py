@@ -1,7 +1,5 @@
 """Reads the groups once for a screen that summarises them, instead of waiting for the background rotation."""
 
-from __future__ import annotations
-
 from itertools import islice
 from typing import Final
 

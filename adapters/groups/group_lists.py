@@ -9,8 +9,6 @@ A new coordinator that has not started loading responds without the group and wi
 or has handed the group over, the group therefore stays in the list for `MOVE_TIMEOUT_S`.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Collection, Mapping
 from itertools import chain

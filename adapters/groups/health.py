@@ -3,8 +3,6 @@
 The group list, the problem list and `ktui status` all use these pure functions.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.groups.consumed import as_consumed

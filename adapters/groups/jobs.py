@@ -3,8 +3,6 @@
 Each broker has at most one job of each kind in flight, so a hung broker delays only its own jobs.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -7,8 +7,6 @@ partition that is only a few seconds behind is healthy whatever its lag does, be
 two commits.
 """
 
-from __future__ import annotations
-
 import time
 from array import array
 from bisect import bisect_left

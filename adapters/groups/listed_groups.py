@@ -1,7 +1,5 @@
 """The result of listing groups: the groups that were found, and the reasons why there may be others."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from typing import Final

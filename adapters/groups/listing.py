@@ -1,7 +1,5 @@
 """The base of the readers that start from a snapshot. It collects their failures and the directory's gaps."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Mapping, Sequence

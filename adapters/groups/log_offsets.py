@@ -1,7 +1,5 @@
 """Queries partition leaders for the start and end offsets of the partitions that groups consume."""
 
-from __future__ import annotations
-
 import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
@@ -23,7 +21,7 @@ from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest, O
 
 RESPONSE_TIMEOUT_S: Final = 4.0
 
-Parts = dict[str, list[int]]
+type Parts = dict[str, list[int]]
 """Partition indexes by topic."""
 
 

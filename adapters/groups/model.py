@@ -1,7 +1,5 @@
 """Immutable models of consumer groups, their members and their lag. Unknown values are None."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import field
 from enum import StrEnum
@@ -300,7 +298,7 @@ def with_totals(parts: Iterable[GroupPartition]) -> Steps[PartitionsWithTotals]:
     return result
 
 
-LagTimeline = tuple[tuple[int, int], ...]
+type LagTimeline = tuple[tuple[int, int], ...]
 """Pairs of bucket number and lag, oldest first. Buckets last `PAST_STEP_S` and are numbered from the epoch."""
 PAST_STEP_S: Final = 20
 PAST_STEPS: Final = 30

@@ -8,8 +8,6 @@ written more than 5 s after the last commit. It is off by one if it rests on the
 if its offset moves to a new record within 30 s and stops again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final, Protocol
 

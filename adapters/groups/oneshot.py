@@ -1,7 +1,5 @@
 """Reads groups for CLI commands, either once or repeatedly for a short time to measure a trend."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

@@ -3,8 +3,6 @@
 The work is incremental, because a group may have thousands of partitions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from operator import itemgetter

@@ -3,8 +3,6 @@
 Each coordinator is polled independently.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping

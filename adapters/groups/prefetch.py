@@ -3,8 +3,6 @@
 The unconfirmed metadata only decides what is requested early. The confirmed metadata decides which responses are used.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Hashable, Iterable, Sequence
@@ -20,6 +18,7 @@ from ktui.adapters.common.concurrency import in_background
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.directory import GroupDirectory
 from ktui.adapters.groups.listed_groups import ListedGroups
+lazy from ktui.adapters.groups.requests.group_offsets import fetch_offsets
 
 
 class GroupPrefetch(ExitStack):
@@ -53,9 +52,6 @@ class GroupPrefetch(ExitStack):
         return await (directory.find(names) if names else directory.read())
 
     async def _find_topics(self, coordinator: int, groups: Sequence[str]) -> None:
-        # Imported lazily: `group list` does not need it.
-        from ktui.adapters.groups.requests.group_offsets import fetch_offsets
-
         found = await self._client.on_broker(
             ApiKey.OFFSET_FETCH, coordinator, partial(fetch_offsets, groups=groups)
         )

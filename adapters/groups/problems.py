@@ -5,8 +5,6 @@ Nothing is reported if a healthy group could look the same, such as one that com
 restarting. `ktui group why` knows more, because it reads the group's earlier commits.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

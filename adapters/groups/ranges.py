@@ -1,7 +1,5 @@
 """Caches partition start and end offsets, and estimates from them when records were written."""
 
-from __future__ import annotations
-
 from array import array
 from bisect import bisect_right
 from collections.abc import Collection, Iterable, Mapping

@@ -1,7 +1,5 @@
 """Reads the members and committed offsets of groups from one coordinator."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace

@@ -7,8 +7,6 @@ Partitions that come back empty are therefore fetched again: first together, wit
 A partition's offsets are searched one at a time, because each batch also serves the other offsets in it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Sequence

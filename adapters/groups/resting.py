@@ -1,7 +1,5 @@
 """Selects the off-screen groups that skip poll cycles, because nothing can be expected to change their lag."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import Final

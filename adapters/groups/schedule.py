@@ -6,8 +6,6 @@ groups, and exceeds a minute above 15,000 partitions. The console polls a group 
 no new commits and only idle topics.
 """
 
-from __future__ import annotations
-
 import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable

@@ -1,7 +1,5 @@
 """The immutable snapshot of consumer groups that screens read, and the selection of data that they request."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from typing import Final

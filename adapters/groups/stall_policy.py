@@ -3,11 +3,10 @@
 Both keep a partition's history in `activity.progress.Progress`, and differ only by their `StallPolicy`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 from typing import Final, NamedTuple
+lazy from statistics import median
 
 RECENT_COMMITS: Final = 20
 """The number of logged commits from which the usual pause is derived."""
@@ -49,9 +48,7 @@ class StallPolicy(NamedTuple):
 
 
 def _median(pauses: Sequence[float]) -> float:
-    # Imported lazily: it is slow to load, and only the diagnosis needs it.
-    from statistics import median
-
+    """Defer the import of `statistics`, which is slow to load, until a diagnosis needs it."""
     return median(pauses)
 
 

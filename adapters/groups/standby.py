@@ -1,7 +1,5 @@
 """Recognizes standby groups: MirrorMaker syncs their offsets, so they are not expected to have consumers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from math import inf

@@ -3,8 +3,6 @@
 This module does no I/O and is used from one thread.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence

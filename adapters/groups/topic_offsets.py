@@ -1,7 +1,5 @@
 """Reads the offsets that all groups have committed on one topic."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Mapping, Sequence
 

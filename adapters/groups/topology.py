@@ -1,7 +1,5 @@
 """The topics of a Kafka Streams application, as its coordinator knows them."""
 
-from __future__ import annotations
-
 from ktui.frozen import frozen
 
 

@@ -5,8 +5,6 @@ partition to another group on purpose. Such a partition therefore has no lag. If
 totals are only lower bounds. `activity/unstarted.py` decides whether a member is stuck on it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import filterfalse, repeat
 

@@ -1,7 +1,5 @@
 """Fetches the first unread record of each partition, whose timestamp gives a group's time lag."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 from ktui.adapters.client.client import KafkaClient

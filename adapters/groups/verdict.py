@@ -3,8 +3,6 @@
 The ledger remembers a verdict until a commit disproves it, so an incident that gets worse never looks like a recovery.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

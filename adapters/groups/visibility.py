@@ -1,7 +1,5 @@
 """Finds out whether ACLs may hide groups from the principal."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -5,8 +5,6 @@ transaction reads uncommitted records, and every other group on that partition c
 `__consumer_offsets`, the groups that the partition stores count, because their pending offsets may be blocked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 
@@ -18,7 +16,7 @@ from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.transactions.model import NOT_SCANNED, PartitionTransaction, TransactionsSnapshot
 
-_Positions = Mapping[TopicPartition, int]
+type _Positions = Mapping[TopicPartition, int]
 """A group's committed offset on each partition that it consumes, or -1 where it has not committed yet."""
 
 

@@ -1,7 +1,5 @@
 """Follow the metadata log from outside the quorum: load a snapshot, then apply batches as they are committed."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import deque
@@ -40,7 +38,7 @@ FETCH_WAIT_S: Final = 1.0
 _MAX_CATCH_UP_RETRIES: Final = 3
 """How often a load continues because its high watermark is outdated. On a very slow link, it always is."""
 _UNKNOWN: Final = -1
-FetchSlice = Callable[[int], Awaitable[SnapshotSlice]]
+type FetchSlice = Callable[[int], Awaitable[SnapshotSlice]]
 """A function that fetches the bytes of a snapshot from a given position."""
 
 

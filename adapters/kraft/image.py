@@ -8,8 +8,6 @@ A snapshot is loaded batch by batch into a new image. `full_state_events` then r
 end offset.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION

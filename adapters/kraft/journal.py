@@ -1,7 +1,5 @@
 """Record what one metadata batch changed, apart from topics."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 ConfigResource = tuple[str, str]

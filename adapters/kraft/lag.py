@@ -1,7 +1,5 @@
 """The limit on how far ktui may be behind the metadata log while it calls the log live."""
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Send requests to the leader of the metadata log. Any controller can name the leader and its epoch."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Provide the metadata log as a source of cluster events, falling back to polling while it is unavailable."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -3,8 +3,6 @@
 The state includes the registered brokers and controllers.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
@@ -49,7 +47,7 @@ from ktui.adapters.kraft.topics_image import TopicsImage
 PROTOCOLS: Final = ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")
 """The security protocols, indexed by their `SecurityProtocol` code in kafka-clients."""
 
-MemberChange = (
+type MemberChange = (
     BrokerRegistered | BrokerUnregistered | BrokerStateChanged | ControllerRegistered | ControllerUnregistered
 )
 _MIGRATING: Final = (1, 2)

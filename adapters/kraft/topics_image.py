@@ -1,7 +1,5 @@
 """Apply topic and partition records one by one, and produce new immutable partition tables after each batch."""
 
-from __future__ import annotations
-
 from array import array
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 A controller serves any retained offset, also one before its newest snapshot, if the request names the current epoch.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field

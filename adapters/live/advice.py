@@ -1,7 +1,5 @@
 """Suggests fixes for connection failures."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -3,11 +3,8 @@
 This is all that reading records requires, and it is the first step of `make_cluster`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.identity import ClusterIdentity
@@ -16,10 +13,12 @@ from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep, FailureKind
 from ktui.adapters.live.config_readers import ConfigReaders
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.blocking.guard import Registrations
-    from ktui.adapters.zookeeper.source import ZooKeeperSource
+lazy from ktui.adapters.client.connections.blocking.guard import Registrations
+lazy from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster, read_registrations
+lazy from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+lazy from ktui.adapters.zookeeper.connection.session import KazooSession
+lazy from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
+lazy from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
 class BrokerLookup:
@@ -70,9 +69,6 @@ class ZooKeeperAccess:
     """The parsed `--zookeeper` options, with methods that read brokers from that ensemble or create a source for it."""
 
     def __init__(self, target: ConnectionConfig, protocol: str) -> None:
-        from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-        from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
-
         self._ensemble = parse_ensemble(str(target.zookeeper), "--zookeeper")
         self._config = load_target_zk_config(target)
         self._protocol = protocol
@@ -80,8 +76,6 @@ class ZooKeeperAccess:
 
     def source(self, expected_cluster_id: Callable[[], str | None]) -> ZooKeeperSource:
         """Create a metadata source that watches this ZooKeeper ensemble."""
-        from ktui.adapters.zookeeper.source import ZooKeeperSource
-
         return ZooKeeperSource(
             self._ensemble,
             self._config,
@@ -94,9 +88,6 @@ class ZooKeeperAccess:
 
         Raises AdapterError if that fails.
         """
-        from ktui.adapters.zookeeper.cluster_lookup import read_registrations
-        from ktui.adapters.zookeeper.connection.session import KazooSession
-
         session = KazooSession(self._ensemble, self._config, lambda state: None, lambda path: None)
         session.start()
         try:
@@ -110,8 +101,6 @@ class ZooKeeperAccess:
         These are advertised addresses, so `identity` is pinned to the cluster ID stored in ZooKeeper. Raises
         ConnectError if there is no such broker, and ConfigError if the cluster has left ZooKeeper.
         """
-        from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
-
         found = await look_up_cluster(
             self._ensemble, self._config, security_protocol=self._protocol, timeout_s=self._timeout_s
         )

@@ -1,11 +1,8 @@
 """Gives a pool its reader of ZooKeeper-mode topic configs. A KRaft cluster never imports that code."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from functools import partial
-from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
 from ktui.adapters.client.connections.codec import ApiKey
@@ -13,11 +10,10 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.config_reader import check_outage
-
-if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.configs.access import GivenRoute
-    from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
-    from ktui.adapters.zookeeper.source import ZooKeeperSource
+lazy from ktui.adapters.client.client import KafkaClient
+lazy from ktui.adapters.zookeeper.configs.access import GivenRoute
+lazy from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
+lazy from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
 class ConfigReaders:
@@ -40,16 +36,12 @@ class ConfigReaders:
 
     def get(self) -> TopicConfigReader:
         if self.current is None or self.current.identity is not self._pool.identity:
-            from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
-
             self._retire()
             self.current = TopicConfigReader(self._pool, self._target, self.source, self.topic_ids)
         return self.current
 
     async def diagnose(self) -> TopicConfigReader | None:
         """Return the reader after a full dial, or None if the broker does not use ZooKeeper. Raises AdapterError."""
-        from ktui.adapters.client.client import KafkaClient
-
         client = KafkaClient(self._pool, timeout_s=self._target.timeout_s)
         return await client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, self._dial)
 
@@ -76,8 +68,6 @@ class ConfigReaders:
         """Return the route of `-z`, or None without that option or before the cluster is known."""
         cluster_id = self._pool.identity.cluster_id if self._pool.identity else None
         if self._given_route is None and self.source is not None and cluster_id is not None:
-            from ktui.adapters.zookeeper.configs.access import GivenRoute
-
             via = "" if self._target.via is None else self._target.via.written
             self._given_route = GivenRoute(self.source, cluster_id, via)
         return self._given_route

@@ -1,13 +1,11 @@
 """Keeps the polled topic configs in step with their source in ZooKeeper mode, and reports when they are not live."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import replace
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.blocking.policy import OVERRIDE, Reach, Role, how_to_end_wait
 from ktui.adapters.client.requests.config_reader import config_reader_for
@@ -24,11 +22,9 @@ from ktui.adapters.live.config_readers import ConfigReaders
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.polling.settings import SettingsPoller
 from ktui.adapters.polling.topics import TopicsPoller
-
-if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.configs.last_values import LastValues
-    from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
-    from ktui.adapters.zookeeper.connection.protocol import ZkSession
+lazy from ktui.adapters.zookeeper.configs.last_values import LastValues
+lazy from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
+lazy from ktui.adapters.zookeeper.connection.protocol import ZkSession
 
 _MIN_PASS_S: Final = 3.0
 """Long enough for the open screen to repeat its own requests, and for a new topic to appear in the metadata."""

@@ -28,20 +28,28 @@ from ktui.adapters.live.supervision import supervise, supervise_watch
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
 from ktui.adapters.polling.scope import LIVE, Scope
+lazy from ktui.adapters.brokers.latency.poller import LatencyPoller
+lazy from ktui.adapters.changes.executor import ChangeExecutor
+lazy from ktui.adapters.changes.kafka_admin import BrokerAdmin
+lazy from ktui.adapters.changes.log_level_timers import LogLevelTimers
+lazy from ktui.adapters.client.client import KafkaClient
+lazy from ktui.adapters.connectors.clusters import create_workers
+lazy from ktui.adapters.connectors.members import ConnectMembers
+lazy from ktui.adapters.connectors.model import Connector
+lazy from ktui.adapters.connectors.poller import ConnectorPollerGroup
+lazy from ktui.adapters.connectors.state_times import InstanceId
+lazy from ktui.adapters.connectors.status_log import read_state_times
+lazy from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
+lazy from ktui.adapters.groups.poller import GroupPoller
+lazy from ktui.adapters.groups.snapshot import GroupsSnapshot
+lazy from ktui.adapters.kraft.source import MetadataLogSource
+lazy from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
+lazy from ktui.adapters.live.state_publisher import StatePublisher
+lazy from ktui.adapters.mirror.poller import FlowPoller
+lazy from ktui.adapters.transactions.poller import TransactionPoller
+lazy from ktui.adapters.zookeeper.connection.protocol import ZkSession
 
 if TYPE_CHECKING:
-    from ktui.adapters.brokers.latency.poller import LatencyPoller
-    from ktui.adapters.changes.executor import ChangeExecutor
-    from ktui.adapters.changes.log_level_timers import LogLevelTimers
-    from ktui.adapters.connectors.model import Connector
-    from ktui.adapters.connectors.poller import ConnectorPollerGroup
-    from ktui.adapters.connectors.state_times import InstanceId
-    from ktui.adapters.groups.poller import GroupPoller
-    from ktui.adapters.kraft.source import MetadataLogSource
-    from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
-    from ktui.adapters.live.state_publisher import StatePublisher
-    from ktui.adapters.transactions.poller import TransactionPoller
-    from ktui.adapters.zookeeper.connection.protocol import ZkSession
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
@@ -78,9 +86,6 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
     @cached_property
     def operator(self) -> ChangeExecutor:
         """Return the executor through which all changes to this cluster are made."""
-        from ktui.adapters.changes.executor import ChangeExecutor
-        from ktui.adapters.changes.kafka_admin import BrokerAdmin
-
         admin = BrokerAdmin(
             self.pool,
             timeout_s=self.target.timeout_s,
@@ -119,8 +124,6 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
     @cached_property
     def log_level_timers(self) -> LogLevelTimers:
         """Return the timers that restore temporary log levels."""
-        from ktui.adapters.changes.log_level_timers import LogLevelTimers
-
         return LogLevelTimers(self.operator)
 
     async def _verify_addresses(self) -> None:
@@ -158,9 +161,6 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
     @cached_property
     def groups(self) -> GroupPoller:
         """Return the group watcher, which polls consumer groups while they are being viewed."""
-        from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
-        from ktui.adapters.groups.poller import GroupPoller
-
         snapshot = self.publisher.snapshot
         poll = self.poll
         return GroupPoller(
@@ -174,8 +174,6 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
     @cached_property
     def transactions(self) -> TransactionPoller:
         """Return the poller that scans the cluster for hanging transactions."""
-        from ktui.adapters.transactions.poller import TransactionPoller
-
         return TransactionPoller(
             self.pool,
             self.publisher.snapshot,
@@ -188,9 +186,6 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
         """Return the connector watcher, or None if no Connect worker is configured."""
         if not self.target.connect:
             return None
-        from ktui.adapters.connectors.clusters import create_workers
-        from ktui.adapters.connectors.members import ConnectMembers
-        from ktui.adapters.connectors.poller import ConnectorPollerGroup
 
         members = ConnectMembers(self.pool, self.publisher.snapshot)
         return ConnectorPollerGroup(
@@ -201,8 +196,6 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
         )
 
     def _create_latency_poller(self) -> LatencyPoller:
-        from ktui.adapters.brokers.latency.poller import LatencyPoller
-
         return LatencyPoller(
             self.poll.state,
             self.publisher.snapshot,
@@ -211,9 +204,6 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
         )
 
     async def _watch_flows(self) -> None:
-        from ktui.adapters.client.client import KafkaClient
-        from ktui.adapters.mirror.poller import FlowPoller
-
         client = KafkaClient(self.pool, timeout_s=self.target.timeout_s)
         poller = FlowPoller(
             client,
@@ -226,8 +216,6 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
 
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:
         """Read when each connector and task entered its current state, or return None until the topics are loaded."""
-        from ktui.adapters.connectors.status_log import read_state_times
-
         snapshot = self.publisher.snapshot()
         return await read_state_times(self.pool, snapshot.topics, connectors) if snapshot.is_loaded else None
 
@@ -245,8 +233,6 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
 
     async def _start_checks(self, tasks: asyncio.TaskGroup) -> None:
         if not self.checks_may_start.is_set():
-            from ktui.adapters.groups.snapshot import GroupsSnapshot
-
             # Unchecked groups must not count as healthy.
             self.publisher.take_groups(GroupsSnapshot())
             await self.checks_may_start.wait()
@@ -473,12 +459,8 @@ def _controller_pool(target: ConnectionConfig, brokers: BrokerPool) -> BrokerPoo
 
 
 def _create_state_publisher() -> StatePublisher:
-    from ktui.adapters.live.state_publisher import StatePublisher
-
     return StatePublisher()
 
 
 def _create_metadata_log_source(poll: PollSource) -> MetadataLogSource:
-    from ktui.adapters.kraft.source import MetadataLogSource
-
     return MetadataLogSource(poll.state)

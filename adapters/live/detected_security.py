@@ -1,7 +1,5 @@
 """Probes an address to detect whether it needs TLS or SASL, or belongs to ZooKeeper."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import Final
@@ -22,6 +20,9 @@ from ktui.adapters.common.errors import (
     NotSupportedError,
 )
 from ktui.frozen import frozen
+lazy from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
+lazy from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+lazy from ktui.adapters.zookeeper.connection.zk_config import load_zk_config
 
 _STAGGER_S: Final = 0.25
 _STEPS_AFTER_CONNECT: Final = (ConnectStep.TLS, ConnectStep.PROTOCOL)
@@ -77,10 +78,6 @@ async def _detect_via_zookeeper(
     text: str, tls: TlsSettings, via: Tunnel | None, timeout_s: float
 ) -> DetectedSecurity:
     """Find the brokers registered in ZooKeeper, and detect their security protocol."""
-    from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
-    from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-    from ktui.adapters.zookeeper.connection.zk_config import load_zk_config
-
     ensemble = parse_ensemble(text, "address")
     for protocol in SecurityProtocol:
         found = await look_up_cluster(

@@ -1,7 +1,5 @@
 """Tests a cluster connection step by step, so that `ktui doctor` can show which step fails."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter
@@ -128,7 +126,7 @@ class ClientCertificateCheck:
         return self.lifetime.is_good(time.time())
 
 
-DiagnosticResult = ConnectionCheck | ClusterPermissionsCheck | ClientCertificateCheck
+type DiagnosticResult = ConnectionCheck | ClusterPermissionsCheck | ClientCertificateCheck
 
 
 async def diagnose_cluster(

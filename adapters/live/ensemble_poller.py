@@ -1,7 +1,5 @@
 """Polls each server of the ZooKeeper ensemble, because a session works until the majority is gone."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.model import ZOOKEEPER_SERVER, Mode

@@ -1,7 +1,5 @@
 """Explains why a suggested reassignment cannot work, using the conditions of the planner."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.partitions.brokers import can_receive, is_measured
 from ktui.adapters.partitions.preconditions import can_reach_factor, missing_racks, polled_brokers

@@ -3,8 +3,6 @@
 The conditions are the functions that the plans call. Only what a snapshot shows is checked, not permissions or guards.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 
@@ -13,6 +11,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.cluster.problems.quorum_replicas import replicas_of
 from ktui.adapters.problems.model import Problem, SuggestedAction
+lazy from ktui.adapters.live.feasible_placements import placement_obstacle
 
 _NEED_CONTROLLER: Final = frozenset(
     {
@@ -42,9 +41,6 @@ def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAct
         case SuggestedAction.ELECT if not count_displaced_leaders(snapshot.topics):
             return SuggestedAction.WAIT, "the preferred leaders are not in sync yet"
         case SuggestedAction.REASSIGN | SuggestedAction.FREE_SPACE:
-            # Most clusters have no such problem, and the planner is slow to import.
-            from ktui.adapters.live.feasible_placements import placement_obstacle
-
             if reason := placement_obstacle(snapshot, problem):
                 return SuggestedAction.INVESTIGATE, reason
         case SuggestedAction.ADD_VOTER if snapshot.quorum is not None and subject.controller is not None:

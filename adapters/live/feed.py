@@ -4,8 +4,6 @@ A stalled terminal must not affect the connections to Kafka and ZooKeeper. Data 
 immutable `ClusterState`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import logging
@@ -22,6 +20,7 @@ from ktui.adapters.common.ui_priority import ScreenPriority, create_yielding_loo
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.connect import LiveCluster, make_cluster
 from ktui.adapters.live.state_publisher import ClusterState, StateCallback, StatePublisher
+lazy from ktui.adapters.client.connections.guarded_profiles import with_masks
 
 log = logging.getLogger(__name__)
 
@@ -181,8 +180,6 @@ class Feed:
     def _publish(self, state: ClusterState) -> None:
         """Pass a new cluster state to `witness` and to the subscriber."""
         if self.cluster.target.guarded_profiles:
-            from ktui.adapters.client.connections.guarded_profiles import with_masks
-
             self.cluster.target = with_masks(
                 self.cluster.target, state.snapshot.cluster_id, awaits_broker=True
             )

@@ -1,15 +1,11 @@
 """Collects the doubts about the metadata behind a command's report, so that no report can omit them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from ktui.adapters.client.confirmation.model import Confirmation
-    from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.client.confirmation.model import Confirmation
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 class MetadataNotes:

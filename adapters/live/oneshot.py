@@ -1,14 +1,12 @@
 """Reads a complete cluster snapshot for one-shot commands, using the same sources as the console."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Collection, Container, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from enum import Flag, auto
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.client.confirmation.confirm import read_confirmed
 from ktui.adapters.client.confirmation.model import Confirmation
@@ -54,13 +52,14 @@ from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.named_topics import NamedTopicsPoller
 from ktui.adapters.polling.scope import LIVE, Scope
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.executor import ChangeExecutor
-    from ktui.adapters.changes.log_level_timers import LogLevelTimers
-    from ktui.adapters.events.timeline import Timeline
-    from ktui.adapters.polling.poller import PollState
-    from ktui.adapters.zookeeper.source import ZooKeeperSource
+lazy from ktui.adapters.changes.executor import ChangeExecutor
+lazy from ktui.adapters.changes.log_level_timers import LogLevelTimers
+lazy from ktui.adapters.client.client import KafkaClient
+lazy from ktui.adapters.cluster.problems.notes import check_single_replica_topics
+lazy from ktui.adapters.events.timeline import Timeline
+lazy from ktui.adapters.live.state_publisher import StatePublisher
+lazy from ktui.adapters.polling.poller import PollState
+lazy from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 GRACE_S: Final = 0.5
 """The extra time that lets a request hit its own timeout first, so that its error names the address and step."""
@@ -213,8 +212,6 @@ class OpenCluster:
 
     async def _with_facts_for_advice(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Read what decides a safe replication factor and a safe start order."""
-        from ktui.adapters.cluster.problems.notes import check_single_replica_topics
-
         topics = (
             snapshot.topics.get(note.subject.topic or "") for note in check_single_replica_topics(snapshot)
         )
@@ -409,7 +406,6 @@ class OpenCluster:
         ]
         if not offline or snapshot.is_unanswered:
             return snapshot
-        from ktui.adapters.client.client import KafkaClient
 
         try:
             await KafkaClient(self.pool, timeout_s=self.target.timeout_s).describe_with_leaders(offline)
@@ -708,8 +704,6 @@ def require_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
 
 def _create_state_publisher(changed: asyncio.Event) -> SnapshotPublisher:
     """Create a state publisher that sets `changed` for each new cluster state."""
-    from ktui.adapters.live.state_publisher import StatePublisher
-
     return StatePublisher(lambda state: changed.set())
 
 

@@ -1,7 +1,5 @@
 """Reads the events from before ktui connected, from the best source that this cluster has."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
@@ -11,6 +9,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.events.past.model import EventHistory, PastQuery, SourceUnavailableError
 from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.events.past.from_epochs import read_epochs
 lazy from ktui.adapters.events.past.from_log import read_before
 lazy from ktui.adapters.events.past.from_znodes import read_znodes
 lazy from ktui.adapters.kraft.source import MetadataLogSource
@@ -68,7 +67,6 @@ async def with_epoch_hint(
         return past
     if not cluster.target.backfills:
         return replace(past, notes=(*past.notes, "leader epochs are not read, because backfill = false"))
-    from ktui.adapters.events.past.from_epochs import read_epochs
 
     try:
         hint = await read_epochs(

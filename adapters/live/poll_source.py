@@ -1,11 +1,9 @@
 """Provides the polling source, which runs all pollers of one cluster concurrently."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -44,14 +42,14 @@ from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
 from ktui.adapters.polling.topics_first import TopicsFirst
 from ktui.adapters.polling.wrong_addresses import WrongAddressPoller
 from ktui.adapters.polling.zookeeper_witness import ZooKeeperWitnessPoller
+lazy from ktui.adapters.live.ensemble_poller import EnsemblePoller
+lazy from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
+lazy from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
+lazy from ktui.adapters.rates.sampling.poller import RatesPoller
+lazy from ktui.adapters.rates.snapshot import RatesSnapshot
+lazy from ktui.adapters.zookeeper.source import ZooKeeperSource
 
-if TYPE_CHECKING:
-    from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
-    from ktui.adapters.rates.sampling.poller import RatesPoller
-    from ktui.adapters.rates.snapshot import RatesSnapshot
-    from ktui.adapters.zookeeper.source import ZooKeeperSource
-
-FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
+type FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
 """A function that finds bootstrap addresses when none were given."""
 BROKER_STARTUP_GRACE_S: Final = 3.0
 """The delay before a new broker is polled again, because it is reported as up just before it accepts connections."""
@@ -245,8 +243,6 @@ class PollSource:
 
     def add_zookeeper_checks(self, zookeeper: ZooKeeperSource) -> None:
         """Add the checks that need ZooKeeper's address. Call this before `run`."""
-        from ktui.adapters.live.ensemble_poller import EnsemblePoller
-
         self.zookeeper_witness.reports_no_quorum = zookeeper.reports_no_quorum
         self.zookeeper_witness.has_stopped = zookeeper.has_stopped
         if isinstance(self.topics, NamedTopicsPoller):
@@ -287,8 +283,6 @@ class PollSource:
     @cached_property
     def rates(self) -> RatesPoller:
         """Return the rates poller. It is created on first use, so that commands without rates avoid its imports."""
-        from ktui.adapters.rates.sampling.poller import RatesPoller
-
         return RatesPoller(
             self.state,
             self._snapshot,
@@ -300,16 +294,12 @@ class PollSource:
 
     def _add_rate_pollers(self) -> None:
         """Enable the pollers for throughput, idle topics and, if configured, broker metrics."""
-        from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
-
         self._pollers += [self.rates, IdleTopicsPoller(self.rates), WrongAddressPoller(self.state)]
         self.enable_metrics()
 
     def enable_metrics(self) -> MetricsPoller | None:
         """Return the poller of the brokers' metrics, or None without any URLs. Call this before `run`."""
         if self._metrics is None and self.state.target.has_metrics:
-            from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
-
             self._metrics = MetricsPoller(self.state, self.rates.store.exact, self._snapshot)
             self._pollers.append(self._metrics)
         return self._metrics

@@ -1,11 +1,9 @@
 """Runs the problem checks for the cluster, groups, connectors and transactions, and merges the results."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from math import inf
 from operator import is_
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.brokers.latency.model import SlowBroker
 from ktui.adapters.brokers.latency.problems import check_slow_brokers
@@ -59,9 +57,7 @@ from ktui.adapters.problems.model import Problem
 from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
 from ktui.adapters.transactions.model import NOT_SCANNED, TRANSACTIONS, TransactionsSnapshot
 from ktui.adapters.transactions.problems import TransactionProblems
-
-if TYPE_CHECKING:
-    from ktui.adapters.groups.problems import GroupProblems
+lazy from ktui.adapters.groups.problems import GroupProblems
 
 TIME_DEPENDENT_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
     check_controllers,
@@ -176,7 +172,6 @@ class ProblemDetector:
         if self._groups is None:
             if not (groups.is_listed or groups.details):
                 return []
-            from ktui.adapters.groups.problems import GroupProblems
 
             self._groups = GroupProblems()
         self._groups.limits = self.limits

@@ -1,7 +1,5 @@
 """Provides the reducer for long-running commands, which also feeds a timeline and can be saved and restored."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Opens clusters for a comparison, which reads two of them at once."""
 
-from __future__ import annotations
-
 from contextlib import AsyncExitStack
 
 from ktui.adapters.client.connections.config import ConnectionConfig

@@ -4,26 +4,22 @@ This is all that a one-shot command needs. `StatePublisher` adds the timeline, r
 problems.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
-
-if TYPE_CHECKING:
-    from ktui.adapters.brokers.latency.model import LatencySnapshot
-    from ktui.adapters.connectors.model import ConnectorsSnapshot
-    from ktui.adapters.events.timeline import Timeline
-    from ktui.adapters.groups.snapshot import GroupsSnapshot
-    from ktui.adapters.mirror.incoming import IncomingFlows
-    from ktui.adapters.problems.limits import ProblemLimits
-    from ktui.adapters.rates.snapshot import RatesSnapshot
-    from ktui.adapters.transactions.model import TransactionsSnapshot
+lazy from ktui.adapters.brokers.latency.model import LatencySnapshot
+lazy from ktui.adapters.connectors.model import ConnectorsSnapshot
+lazy from ktui.adapters.events.timeline import Timeline
+lazy from ktui.adapters.groups.snapshot import GroupsSnapshot
+lazy from ktui.adapters.mirror.incoming import IncomingFlows
+lazy from ktui.adapters.problems.limits import ProblemLimits
+lazy from ktui.adapters.rates.snapshot import RatesSnapshot
+lazy from ktui.adapters.transactions.model import TransactionsSnapshot
 
 BATCH_S: Final = 0.05
 """The minimum interval between batches. Events that arrive sooner wait for the next batch."""

@@ -4,8 +4,6 @@ Each source's topics and brokers are kept, and the snapshot shows those of the b
 better source can therefore fail and recover without anything being requested twice.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, assert_never

@@ -5,8 +5,6 @@ response has to wait and the work need not be split up. One state is built at a 
 so far.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time
@@ -96,7 +94,7 @@ class ClusterState:
         )
 
 
-StateCallback = Callable[[ClusterState], None]
+type StateCallback = Callable[[ClusterState], None]
 
 
 class StateListener(Protocol):

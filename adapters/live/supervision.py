@@ -1,7 +1,5 @@
 """Keeps long-running tasks alive. A task that fails is reported as a read failure and restarted."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -1,7 +1,5 @@
 """Checks the flows from one cluster into another: whether they run, their lag, and the readiness of the groups."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from contextlib import suppress

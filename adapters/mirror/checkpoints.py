@@ -1,7 +1,5 @@
 """Samples the checkpoints on a target, to find the groups whose offsets MirrorMaker translates."""
 
-from __future__ import annotations
-
 import time
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping

@@ -1,7 +1,5 @@
 """Reads everything that the internal topics of two clusters say about flows, without deciding which belong together."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Awaitable, Mapping
 from dataclasses import dataclass, field

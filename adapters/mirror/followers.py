@@ -1,7 +1,5 @@
 """Reads whole internal topics into compact summaries, and on later checks only the records that were added."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple, Protocol

@@ -1,7 +1,5 @@
 """Reads the committed offsets of the consumer groups of one cluster."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from functools import partial

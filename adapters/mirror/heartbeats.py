@@ -1,7 +1,5 @@
 """Reads the heartbeats that MirrorMaker writes and copies, which are the only sign of life of an idle flow."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable
 from typing import Final

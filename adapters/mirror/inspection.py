@@ -1,7 +1,5 @@
 """Adds to the facts of a lag diagnosis whether the group is a standby."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -1,13 +1,12 @@
 """The result of checking the flows between two clusters. An unknown value is None."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from enum import StrEnum
 
 from ktui.adapters.records.decoding.mirror_records import FailedTask
 from ktui.adapters.topics.diff.compare import Difference
 from ktui.frozen import frozen
+lazy from ktui.adapters.connectors.trace_masks import without_messages
 
 
 @frozen
@@ -119,6 +118,4 @@ class MirrorReport:
 
 def masked_failures(failures: tuple[FailedTask, ...]) -> tuple[FailedTask, ...]:
     """Hide the exceptions' messages, which can quote a record of any topic that the task copies."""
-    from ktui.adapters.connectors.trace_masks import without_messages
-
     return tuple(failure._replace(error=without_messages(failure.error)) for failure in failures)

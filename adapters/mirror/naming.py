@@ -1,7 +1,5 @@
 """Works out a flow's replication policy from the topics that its records name. Does no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
 

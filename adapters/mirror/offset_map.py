@@ -1,7 +1,5 @@
 """Relates the offsets of a partition to those of its copy, using the history of its offset syncs. Does no I/O."""
 
-from __future__ import annotations
-
 from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ Aliases need not match profile names, a target can have several sources with the
 targets. The proof is therefore in the records: MirrorMaker keeps timestamps, so both ends of a sync have the same one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 

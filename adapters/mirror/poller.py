@@ -1,7 +1,5 @@
 """Watches the flows into a live cluster. It sends nothing unless the topic names show MirrorMaker."""
 
-from __future__ import annotations
-
 import time
 from collections import defaultdict
 from collections.abc import Callable, Collection

@@ -3,8 +3,6 @@
 The end offsets of the two clusters are never subtracted: a complete copy can end long before its source.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import NamedTuple
 

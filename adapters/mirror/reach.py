@@ -1,7 +1,5 @@
 """Checks that a copy reaches back to each group's position. A checkpoint outlives the records that it refers to."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from math import inf
 from typing import NamedTuple

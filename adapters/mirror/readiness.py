@@ -3,8 +3,6 @@
 The prediction starts from the offsets that the group has on the target. Checkpoints only say what MirrorMaker offers.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple

@@ -5,8 +5,6 @@ MirrorMaker continues at its old position, so its offsets and the newest records
 The oldest synced record is therefore compared, in one partition without offset gaps.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ktui.adapters.client.types import TopicPartition

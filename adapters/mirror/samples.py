@@ -6,8 +6,6 @@ Each partition's last offset sync must lie inside the copy, and have the same re
 which a group would resume must not be later than its next one on the source.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Reads the offsets and configs of a flow's topics on both clusters, and reports the lag and losses of each."""
 
-from __future__ import annotations
-
 import time
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence

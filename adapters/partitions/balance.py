@@ -1,7 +1,5 @@
 """Plans the moves that even out disk usage, or that bring every disk below a given usage."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Iterator, Mapping
 from math import inf

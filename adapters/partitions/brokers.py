@@ -1,7 +1,5 @@
 """Describes the brokers of a layout as the planner needs them: their racks, capacities and room."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable
 from statistics import median_low
 

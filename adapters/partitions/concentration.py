@@ -1,7 +1,5 @@
 """Reports how a plan leaves topics spread over the brokers, and partitions over the racks."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain

@@ -1,7 +1,5 @@
 """Decides whether a replica fits on a broker's disks under a limit, and in which log directory."""
 
-from __future__ import annotations
-
 import copy
 import math
 from collections.abc import Collection, Sequence

@@ -4,8 +4,6 @@ Taking the largest replicas first would copy the same bytes, but leave a new bro
 with too few partitions to lead its share.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Hashable, Mapping, Sequence
 from random import Random

@@ -1,14 +1,12 @@
 """Moves replicas from the fullest brokers to the emptiest, largest first. This does the bulk of every balance."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Hashable
 from math import inf
 
 from ktui.adapters.partitions.placement import Placement, Step
 
-Allowance = Callable[[int, int], float]
+type Allowance = Callable[[int, int], float]
 """A function that returns the size of the largest replica that a source may give to a target now."""
 Tick = Callable[[], None]
 """A function that is called for each unit of work. It may raise to cancel planning."""

@@ -4,8 +4,6 @@ Kafka does not name a directory's volume. The evidence is the replicas in each d
 with the same disks.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Chooses the preferred leaders of the partitions that a plan moves. Reordering replicas copies nothing."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from math import ceil, floor

@@ -1,7 +1,5 @@
 """Defines the input and the result of planning: the cluster's layout, the goal, and the moves."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import field
 from enum import Enum

@@ -1,7 +1,5 @@
 """Words what a plan assumes and what it leaves out."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 

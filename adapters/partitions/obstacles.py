@@ -1,7 +1,5 @@
 """Explains why a balance cannot reach its goal."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection
 from typing import Final

@@ -1,7 +1,5 @@
 """Holds the placement that the planner is working on, and the rules that every move must follow."""
 
-from __future__ import annotations
-
 import copy
 from bisect import bisect_left, insort
 from collections.abc import Collection, Iterable, Mapping

@@ -1,7 +1,5 @@
 """What a plan requires of the brokers. The planner refuses with these reasons, and advice checks them first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from ktui.adapters.client.types import TopicPartition

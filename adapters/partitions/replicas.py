@@ -5,8 +5,6 @@ share of the topic. Among those, it goes to the one whose disks end up emptiest,
 unknown, to the one with the fewest replicas.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Replicas are placed one at a time, so the last ones may find that every broker below its cap has their partition.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Turns a finished placement into a plan: its moves, their preferred leaders, and each broker's usage."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 

@@ -1,7 +1,5 @@
 """Searches for the lowest share that the fullest broker can reach, and for the cheapest way to get close to it."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Final
 

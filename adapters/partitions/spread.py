@@ -1,7 +1,5 @@
 """Counts each topic's replicas per broker, and decides how many of them a broker may hold."""
 
-from __future__ import annotations
-
 import copy
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Mapping

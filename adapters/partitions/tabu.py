@@ -5,8 +5,6 @@ replica may not return for a few steps, so the target has to give up another one
 of replicas and targets, however large the cluster is.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Mapping
 from itertools import islice
@@ -17,7 +15,7 @@ from typing import Final
 from ktui.adapters.partitions.greedy import Tick
 from ktui.adapters.partitions.placement import Placement, Step
 
-Caps = Mapping[int, float]
+type Caps = Mapping[int, float]
 """The most bytes that each broker should hold."""
 
 PATIENCE: Final = 120

@@ -4,8 +4,6 @@ A bootstrap address can respond while no advertised address does, for example af
 then looks healthy, but no client on this machine can produce or consume.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial

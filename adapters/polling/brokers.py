@@ -1,7 +1,5 @@
 """Polls the broker list with DescribeCluster every second, and checks whether fenced brokers still respond."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

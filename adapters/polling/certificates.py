@@ -1,7 +1,5 @@
 """Warns about expiring TLS certificates: the client's own and those that servers presented. It sends no requests."""
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

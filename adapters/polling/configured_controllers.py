@@ -1,7 +1,5 @@
 """Finds the controllers' addresses in a broker's configuration, for when no other source reports them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 

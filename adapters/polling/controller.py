@@ -5,15 +5,13 @@ poller therefore never waits for a single node. If the node that responded last 
 and the first valid response is used.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from enum import Enum, auto
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.timeouts import network_timeout
@@ -41,9 +39,7 @@ from ktui.adapters.polling.configured_controllers import fetch_configured_contro
 from ktui.adapters.polling.controller_roles import ControllerRolesPoller
 from ktui.adapters.polling.mismatches import RECHECK_PERIOD_S
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-
-if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.decode import ControllerNode
+lazy from ktui.adapters.zookeeper.decode import ControllerNode
 
 PERIOD_S: Final = 1.0
 SEARCH_PERIOD_S: Final = 0.25
@@ -72,7 +68,7 @@ NO_NODE_RESPONDING: Final = "no broker or controller is responding"
 _NO_CONTROLLER_RESPONDING: Final = "the KRaft controllers are down or unreachable"
 _CANNOT_AUTHENTICATE: Final = "ktui cannot authenticate"
 _HIDDEN_BY_MIGRATION: Final = "brokers do not report it during a migration"
-QuorumTarget = int | Address
+type QuorumTarget = int | Address
 """A node to send DescribeQuorum to: a broker ID or a controller's address."""
 
 

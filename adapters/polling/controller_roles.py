@@ -1,7 +1,5 @@
 """Finds the combined nodes that do not vote. DescribeQuorum lists them like any other broker."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from typing import Final

@@ -4,8 +4,6 @@ Such a broker never learns that it was fenced, so its metadata keeps listing it 
 leader reports that every broker fetches the metadata log.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from contextlib import suppress

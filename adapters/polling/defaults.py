@@ -1,7 +1,5 @@
 """Polls the topic defaults in the brokers' config files, which the metadata log does not contain."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane

@@ -1,7 +1,5 @@
 """Polls the free space and failed log directories of brokers, without the sizes of replicas."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

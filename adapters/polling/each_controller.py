@@ -3,8 +3,6 @@
 Nothing is sent while a leader reports that all voters are caught up.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping, Sequence

@@ -4,8 +4,6 @@ With ELR, an offline partition has an empty ISR, so only DescribeTopicPartitions
 whether its next election is clean. A healthy cluster gets no requests.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from math import inf

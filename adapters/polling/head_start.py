@@ -4,8 +4,6 @@ A broker needs a third of a second to describe 200,000 partitions, and Python ne
 imports.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 from typing import Final

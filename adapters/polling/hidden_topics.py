@@ -4,8 +4,6 @@ A request by name returns an authorization error whether or not the topic exists
 brokers' log directories.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress

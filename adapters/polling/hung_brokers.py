@@ -1,7 +1,5 @@
 """Finds the inactive brokers that accept connections but never respond, and so must not be started again."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from ktui.adapters.cluster.model import HUNG, broker_location

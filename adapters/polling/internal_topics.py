@@ -1,7 +1,5 @@
 """Reports internal topics that cannot be created with the brokers that the cluster has."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
 from time import monotonic

@@ -1,7 +1,5 @@
 """Fetches the timestamp of the newest record in topics, with one request per leader (Kafka 3.0 and later)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, islice
 from operator import attrgetter

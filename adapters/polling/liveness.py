@@ -4,8 +4,6 @@ Kafka notices a hung broker only when its session expires, and never while there
 ktui has never reached is only unreachable, unless it refuses connections or lets them time out.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

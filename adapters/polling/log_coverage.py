@@ -1,7 +1,5 @@
 """Tracks whether the metadata log is being followed, so that pollers can skip the data that it provides."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Reports the bootstrap and advertised addresses that lead to another cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from typing import Final

@@ -4,8 +4,6 @@ Such a broker lists the right brokers, and its leader epochs may be current too.
 no order of their own, but the controller's view is the newest by definition.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

@@ -3,8 +3,6 @@
 Nothing is sent unless an unlisted broker shows a sign of life. Brokers serve both requests from memory.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Mapping, Set

@@ -1,7 +1,5 @@
 """Pollers for data that changes rarely or is costly to fetch: reassignments, broker versions and log directories."""
 
-from __future__ import annotations
-
 import asyncio
 from abc import abstractmethod
 from collections.abc import Awaitable, Callable, Collection, Mapping
@@ -53,8 +51,8 @@ _MAX_CONCURRENT_CONNECTS: Final = 64
 """The number of brokers that a command connects to at the same time. Logins have a lower limit of their own."""
 _MAX_VERIFIED_BROKERS: Final = 12
 
-_ReplicaSizes = Mapping[str, Mapping[int, int]]
-OnSizes = Callable[[int, _ReplicaSizes, float], Awaitable[None]]
+type _ReplicaSizes = Mapping[str, Mapping[int, int]]
+type OnSizes = Callable[[int, _ReplicaSizes, float], Awaitable[None]]
 """A callback that takes a broker ID, its replica sizes by topic and partition, and their `time.monotonic()`."""
 
 

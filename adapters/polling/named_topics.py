@@ -1,7 +1,5 @@
 """Reads the metadata of a few named topics, for commands that do not need a whole cluster's."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Final
 

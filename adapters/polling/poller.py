@@ -1,7 +1,5 @@
 """The base class of the metadata pollers, which handles scheduling and failures, and the state that they share."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -4,8 +4,6 @@ Behind a proxy, a dead node closes connections. On Kubernetes, it loses its name
 and a DNS outage look the same, so those failures count only after a second check.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Limits the liveness probes that failed connections cause."""
 
-from __future__ import annotations
-
 from dataclasses import field
 from math import inf
 from typing import Final

@@ -1,7 +1,5 @@
 """Corrects a broker's inferred release for a proxy that hides its newer APIs."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION, ApiVersions
 from ktui.adapters.polling.releases import infer_release, metadata_version_text
 

@@ -6,8 +6,6 @@ Each release raised the highest version of some request. Source: the message sch
 Other servers implement their own selection of requests and versions. They are never given a release.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 

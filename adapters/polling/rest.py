@@ -4,8 +4,6 @@ A rest begins after `REST_AFTER_S` without a key press, a change of the metadata
 ends it for all pollers at once (`PollState.end_rest`).
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 REST_AFTER_S: Final = 30.0

@@ -5,8 +5,6 @@
 `--zookeeper`, to suggest a mistyped name, and for groups and internal topics before Kafka 3.1.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC

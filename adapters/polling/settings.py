@@ -4,8 +4,6 @@ Unhealthy and visible topics are fetched first and refreshed sooner. The respons
 defaults.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Collection, Iterable

@@ -4,8 +4,6 @@ A gateway that routes each request to its broker looks the same in the metadata.
 configs, so asking the address for those of each broker tells the two apart.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping, Sequence

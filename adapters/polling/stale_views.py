@@ -4,8 +4,6 @@ The client's `MetadataCheck` compares who each broker lists, and moves the pool 
 dropped. A ZooKeeper-mode broker can also stay registered and miss the controller's updates (`missed_updates.py`).
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection
 from itertools import count

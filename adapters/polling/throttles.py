@@ -3,8 +3,6 @@
 A broker's throttle rate has no effect unless a topic lists throttled replicas.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection, Sequence
 from typing import Final

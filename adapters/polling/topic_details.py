@@ -1,7 +1,5 @@
 """Fetches a topic's offsets, eligible leaders and configs on demand."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping, Sequence

@@ -4,8 +4,6 @@ Leaders remember only idempotent and transactional producers, for a day after th
 `producer.id.expiration.ms` is set.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field

@@ -1,7 +1,5 @@
 """Polls Metadata for all topics at a rate that does not burden brokers, and for visible topics every second."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from array import array
@@ -57,7 +55,7 @@ TRANSIENT_ERROR_CODES: Final = (3, 5)
 _NO_LEADER: Final = array("i", (NO_LEADER,)).tobytes()
 
 
-OnNames = Callable[[Collection[str], Collection[str], Collection[str]], None]
+type OnNames = Callable[[Collection[str], Collection[str], Collection[str]], None]
 """A callback that takes the names of new topics, deleted topics, and all topics with a short ISR or no leader."""
 
 

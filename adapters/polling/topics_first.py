@@ -3,8 +3,6 @@
 With the current broker list and the stale leaders, a partition that has a new leader would be shown as offline.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from contextlib import suppress
 from typing import Final

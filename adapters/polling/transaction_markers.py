@@ -1,7 +1,5 @@
 """Finds out whether a topic is currently written in transactions, whose markers count toward its rate."""
 
-from __future__ import annotations
-
 import time
 from itertools import islice
 from typing import Final

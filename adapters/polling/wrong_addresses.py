@@ -3,8 +3,6 @@
 The metadata looks healthy, and only requests for that broker's partitions fail.
 """
 
-from __future__ import annotations
-
 import time
 from math import inf
 from typing import Final

@@ -4,8 +4,6 @@ A ZooKeeper-mode broker reads topic configs from ZooKeeper on every request. In 
 handler threads, so a process asks one random broker, and only if the guard's policy allows it.
 """
 
-from __future__ import annotations
-
 import random
 import time
 from collections.abc import Awaitable, Callable, Sequence

@@ -1,7 +1,5 @@
 """Defines the user's exceptions to problem detection: longer lag allowances for groups, and ignored problems."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from fnmatch import fnmatchcase

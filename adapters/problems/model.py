@@ -1,7 +1,5 @@
 """Defines problems as immutable data, without display text or colors."""
 
-from __future__ import annotations
-
 from dataclasses import field
 from enum import StrEnum
 from typing import Final

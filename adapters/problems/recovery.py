@@ -1,7 +1,5 @@
 """Orders the nodes that are down into one recovery list, in which each step can work after those before it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Merges detected problems into one list, with their causes and start times, most urgent first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property

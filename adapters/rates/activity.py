@@ -1,7 +1,5 @@
 """When a topic started or stopped receiving records. `change_rule.py` decides whether it did."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 MAX_CHANGES: Final = 100

@@ -1,7 +1,5 @@
 """Rank topics by their current rate, and compare it with their earlier rate."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from heapq import nlargest
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Tells a change in a rate from chance and from a topic's own noise. The figure, marks and sparklines share this."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import groupby
 from math import log, sqrt

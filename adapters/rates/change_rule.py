@@ -5,8 +5,6 @@ explains, and for much longer than it usually strays that far. A silence is judg
 `tests/support/scorecard/` has the shapes of traffic that the rule must get right. Add one before you change it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import groupby, pairwise
 from statistics import median

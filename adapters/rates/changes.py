@@ -1,7 +1,5 @@
 """Keeps the traffic changes of all topics up to date, without applying the rule to each topic every time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from heapq import nlargest, nsmallest
 from math import inf, sqrt
@@ -25,7 +23,7 @@ _RECENT_FRAMES: Final = (3, 12, 48)
 _BLOCK_FRAMES: Final = BLOCK_S // FRAME_S
 _TOPICS_PER_STEP: Final = 100
 
-Changes = Mapping[str, TrafficChange]
+type Changes = Mapping[str, TrafficChange]
 
 
 def is_recent(change: TrafficChange, now: float) -> bool:

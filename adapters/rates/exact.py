@@ -1,7 +1,5 @@
 """Compute exact byte rates from the brokers' own counters, for brokers with a configured metrics URL."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import field
 from typing import Final

@@ -5,8 +5,6 @@ tuple of references. A missing value is NaN. It may be backfilled when a later s
 bound is stored as a negative number, so that an outage costs no memory.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections import deque
 from collections.abc import Sequence
@@ -107,7 +105,7 @@ class SlotCorrection(NamedTuple):
     value: float
 
 
-HistoryEdit = SlotBackfill | SlotCorrection | SlotWipe
+type HistoryEdit = SlotBackfill | SlotCorrection | SlotWipe
 
 TIERS: Final = (HistoryTier(1.0, 300), HistoryTier(10.0, 360), HistoryTier(300.0, 288))
 """The default resolutions, which cover five minutes, an hour and a day."""

@@ -1,7 +1,5 @@
 """Keys that identify a rate series (topic, broker, partition or cluster), and types for measured rates."""
 
-from __future__ import annotations
-
 from enum import Enum, StrEnum
 from typing import Final, NamedTuple
 
@@ -16,7 +14,7 @@ class ClusterKey(Enum):
 
 CLUSTER: Final = ClusterKey.CLUSTER
 
-RateKey = str | int | tuple[str, int] | ClusterKey
+type RateKey = str | int | tuple[str, int] | ClusterKey
 """A topic name, a broker ID, a partition as (topic, index), or the cluster."""
 
 

@@ -1,14 +1,10 @@
 """The last end offsets that were sampled before a topic's partitions lost their leaders."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.frozen import frozen
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.types import TopicDescription
+lazy from ktui.adapters.client.types import TopicDescription
 
 _MAX_EPOCHS_SINCE_SAMPLE: Final = 2
 """Going offline, an unclean election and going offline again take three leader epochs."""

@@ -1,7 +1,5 @@
 """Complete the totals of earlier ticks once the samples that they lacked have arrived."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from math import nan
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Figures that are averaged over five minutes, because dividing or extrapolating a current rate magnifies its noise."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Measure the load that ktui itself puts on a cluster."""
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final, NamedTuple
 

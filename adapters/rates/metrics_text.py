@@ -5,8 +5,6 @@ For example, `kafka_server_brokertopicmetrics_bytesin_total{topic="t"}` and
 `kafka_server_BrokerTopicMetrics_Count{name="BytesInPerSec",topic="t"}` are the same metric.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping

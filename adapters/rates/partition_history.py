@@ -1,7 +1,5 @@
 """Retain five minutes of per-partition rates, only for topics that are visible or pinned."""
 
-from __future__ import annotations
-
 from array import array
 from collections import deque
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Split a topic's smoothed rate among its partitions, so that brokers and topics add up to the same total."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Sequence
 from itertools import repeat

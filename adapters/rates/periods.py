@@ -1,7 +1,5 @@
 """A rate history as measured periods, which can be merged into longer ones."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

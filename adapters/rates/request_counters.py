@@ -1,7 +1,5 @@
 """Parses the metrics that explain a broker's latency. As in `metrics_text.py`, names are matched by their parts."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Mapping

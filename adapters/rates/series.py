@@ -1,7 +1,5 @@
 """Keyed rate series: map each key to a slot in a frame history, and build the current frame."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Collection, Mapping, Sequence
 from math import nan

@@ -1,7 +1,5 @@
 """Detect system sleep. The monotonic clock stops during sleep, so rates that span it are invalid."""
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

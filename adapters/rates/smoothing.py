@@ -4,8 +4,6 @@ The rate has shifted if the last three cells are away from the earlier level by 
 explains, and for much longer than it usually strays that far. A cell is one to eight samples.
 """
 
-from __future__ import annotations
-
 from array import array
 from bisect import bisect_left
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The immutable snapshot of all rates, which any thread may read. It is replaced at most once per second."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterator, Mapping, Sequence
 from copy import copy

@@ -3,8 +3,6 @@
 Rates are separate from the metadata snapshot, so that a new rate never makes a topic appear changed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
 from typing import Final
 

@@ -1,7 +1,5 @@
 """A mapping from topic to number that one thread writes and other threads read as snapshots."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 

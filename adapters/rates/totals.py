@@ -3,8 +3,6 @@
 A displayed total is not smoothed by itself. It sums the partitions' parts of their topics' displayed rates.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from math import nan

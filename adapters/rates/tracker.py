@@ -1,7 +1,5 @@
 """Track the end offsets of one topic's partitions, and the rates between consecutive samples."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Sequence
 from math import inf, nan
@@ -18,7 +16,7 @@ NEVER: Final = -inf
 ENTRY_BYTES: Final = 44
 TOPIC_BYTES: Final = 6
 
-LeaderPartitions = tuple[int, tuple[int, ...]]
+type LeaderPartitions = tuple[int, tuple[int, ...]]
 """A leader's broker ID and the indexes of the partitions that it leads."""
 
 

@@ -1,7 +1,5 @@
 """The documents in a recording: the full state at the start of each chapter, and the steps that follow it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import field, replace
 from typing import Any

@@ -3,8 +3,6 @@
 Bulk events are stored in columns. All others are encoded by the types of their fields.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

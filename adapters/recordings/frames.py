@@ -19,8 +19,6 @@ A frame is written with one call, about once per second. A writer that is killed
 After any other corruption, reading resumes at the next STATE frame. `payload.py` describes the contents of a payload.
 """
 
-from __future__ import annotations
-
 import mmap
 import struct
 import zlib
@@ -30,7 +28,7 @@ from typing import Final
 from ktui.adapters.common.errors import ConfigError
 from ktui.frozen import frozen
 
-Buffer = bytes | mmap.mmap
+type Buffer = bytes | mmap.mmap
 MAGIC: Final = b"\x89KTUI\r\n\x1a"
 VERSION: Final = 1
 MARKER: Final = b"KtFr"

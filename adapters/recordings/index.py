@@ -1,7 +1,5 @@
 """The chapter index of a recording, built backwards from the end of the file without reading the steps."""
 
-from __future__ import annotations
-
 import mmap
 import os
 import shlex

@@ -14,8 +14,6 @@ A last batch whose length and checksum are both damaged can look unfinished. Kaf
 leader epoch, so a replay can show a damaged controller epoch.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections.abc import Generator, Iterator

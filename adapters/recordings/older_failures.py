@@ -3,8 +3,6 @@
 These patterns describe messages that were already released. New code passes a kind instead of extending them.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """The past from a recording of the same cluster that reaches the present."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from pathlib import Path

@@ -6,8 +6,6 @@ The document refers to blobs by index. JSON keeps the data readable with any too
 the data that has hundreds of thousands of values: partition columns, sizes and rates.
 """
 
-from __future__ import annotations
-
 import json
 import struct
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """The position, speed and state of a replay."""
 
-from __future__ import annotations
-
 from ktui.frozen import frozen
 
 

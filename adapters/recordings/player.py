@@ -3,8 +3,6 @@
 It has no clock or thread of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Encoding of rates for recordings: the full history at the start of a chapter, and deltas in between."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable, Mapping, Sequence
 from math import inf

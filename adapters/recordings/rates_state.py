@@ -1,7 +1,5 @@
 """The mutable rates of a replay. The recorded samples rebuild the same tiers and snapshots as in the live session."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field

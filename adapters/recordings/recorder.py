@@ -1,7 +1,5 @@
 """The recorder, which writes a cluster's updates as one frame per second, and periodically starts a new chapter."""
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """The reader for a recording file. It plays the intact parts and reports any corruption."""
 
-from __future__ import annotations
-
 import zlib
 from bisect import bisect_right
 from collections.abc import Generator, Iterator

@@ -1,7 +1,5 @@
 """A feed that supplies the console from a recording instead of a cluster, and adds playback controls."""
 
-from __future__ import annotations
-
 import logging
 import queue
 import threading
@@ -9,7 +7,7 @@ import time
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from concurrent.futures import Future
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.ui_priority import ScreenPriority
@@ -19,9 +17,7 @@ from ktui.adapters.live.state_publisher import ClusterState, StateCallback, prec
 from ktui.adapters.recordings.derived.group_selection import recorded_topic_consumers
 from ktui.adapters.recordings.playback_status import PlaybackStatus
 from ktui.adapters.recordings.player import Player
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 log = logging.getLogger(__name__)
 

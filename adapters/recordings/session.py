@@ -1,7 +1,5 @@
 """Recording sessions, which run the console's sources and reducer but write to a file instead of the screen."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

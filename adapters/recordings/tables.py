@@ -3,8 +3,6 @@
 The portable form stores replica sets by value, and joins the columns of many topics.
 """
 
-from __future__ import annotations
-
 import sys
 from array import array
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """The interface for anything that can be replayed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Protocol
 

@@ -1,7 +1,5 @@
 """The writer for a recording file. The file is bounded in size, and stays valid if the process is killed."""
 
-from __future__ import annotations
-
 import errno
 import os
 import shutil

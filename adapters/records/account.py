@@ -3,8 +3,6 @@
 Nothing else decides this. The text output, JSON, counts, exports and the console only format the account.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from enum import StrEnum

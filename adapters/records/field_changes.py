@@ -1,7 +1,5 @@
 """Compares two JSON values field by field, and describes the changes briefly."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Parses keys into values and compares them, regardless of spaces, field order and the quotes around numbers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """Converts record keys typed by the user to the bytes that producers serialize them to."""
 
-from __future__ import annotations
-
 import struct
 from enum import StrEnum
 from uuid import UUID

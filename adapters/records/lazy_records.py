@@ -3,23 +3,19 @@
 A tail can read tens of thousands of records per second, but a screen shows only a few dozen.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 from itertools import accumulate, chain, repeat
 from operator import add
-from typing import TYPE_CHECKING, Final, overload
+from typing import Final, overload
 
 from ktui.adapters.common.columns import group_indexes, pick
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.record import Record, TimestampType, headers_size
 from ktui.adapters.records.record_columns import RecordColumns, RecordsSize, lengths_of
-
-if TYPE_CHECKING:  # The screens that only decode records do not need the reader of batches.
-    from ktui.adapters.client.batches.compiled_reader import RawRecord
+lazy from ktui.adapters.client.batches.compiled_reader import RawRecord
 
 _BATCH_RECORDS: Final = 1_000
 _BATCH_BYTES: Final = 1 << 20

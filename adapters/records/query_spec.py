@@ -1,7 +1,5 @@
 """The questions that can be asked about a tail's records, and the answer to a count."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import Enum

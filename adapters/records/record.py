@@ -1,11 +1,9 @@
 """The `Record` type, which holds one undecoded Kafka record."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-Headers = tuple[tuple[str, bytes | None], ...]
+type Headers = tuple[tuple[str, bytes | None], ...]
 """Record headers in their original order. A name may occur more than once.
 
 Bytes in a name that are not valid UTF-8 appear as lone surrogates. `name.encode("utf-8", "surrogateescape")`

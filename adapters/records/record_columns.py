@@ -4,17 +4,13 @@ A parsed record is two tracked objects. If a busy tail retained them, collection
 would stop the UI thread too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, NamedTuple, overload
+from typing import Any, NamedTuple, overload
 
 from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Headers
-
-if TYPE_CHECKING:  # The screens that only decode records do not need the reader of batches.
-    from ktui.adapters.client.batches.compiled_reader import RawRecord
+lazy from ktui.adapters.client.batches.compiled_reader import RawRecord
 
 
 class RecordsSize(NamedTuple):

@@ -7,8 +7,6 @@ The console starts a tail on the feed's thread by submitting `start_tail(cluster
 in the ended state. `on_view` is called on the feed's thread, at most twenty times per second.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Protocol
@@ -17,7 +15,7 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 
-OnView = Callable[[TailSnapshot], None]
+type OnView = Callable[[TailSnapshot], None]
 
 
 class RunningTail(Protocol):

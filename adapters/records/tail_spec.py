@@ -1,7 +1,5 @@
 """The settings that define what a tail reads and how."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from enum import StrEnum
 from typing import Final

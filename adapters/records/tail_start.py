@@ -1,7 +1,5 @@
 """Start positions for a tail, and the parser for them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The state, counters and positions of a tail, from which its account is derived. Import them from `tail_snapshot`."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from ktui.adapters.common.offset_account import OffsetAccount

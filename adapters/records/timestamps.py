@@ -1,7 +1,5 @@
 """Parses timestamps typed by the user into milliseconds since the epoch."""
 
-from __future__ import annotations
-
 from datetime import UTC, tzinfo
 
 from ktui.adapters.common.parsing.timestamps import parse_timestamp_ms

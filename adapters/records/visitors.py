@@ -4,8 +4,6 @@ A user with credentials could read the data with another client, so masks only k
 cannot, so masked data must not influence anything that they see.
 """
 
-from __future__ import annotations
-
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS, KeyIs

@@ -4,8 +4,6 @@ A sandbox can be controlled by the process that started it, or later by another 
 checking the processes that its state file names.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager

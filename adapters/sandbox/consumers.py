@@ -1,9 +1,9 @@
 """The sandbox's sample consumer groups: one keeps up, one is too slow and one is stalled."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any, Final
+
+lazy from aiokafka import AIOKafkaConsumer, TopicPartition
 
 from ktui.frozen import frozen
 
@@ -50,8 +50,6 @@ async def consume_forever(servers: str, reader: SampleConsumer) -> None:
 
 async def commit_partial_offsets(servers: str, reader: SampleConsumer) -> None:
     """Commit offsets as if the group had consumed the fraction `reader.part` of each partition."""
-    from aiokafka import TopicPartition
-
     consumer = _create_consumer(servers, reader)
     await consumer.start()
     try:
@@ -69,8 +67,6 @@ async def commit_partial_offsets(servers: str, reader: SampleConsumer) -> None:
 
 def _create_consumer(servers: str, reader: SampleConsumer, *topics: str) -> Any:
     """Create an aiokafka consumer in the sample consumer's group, with auto-commit disabled."""
-    from aiokafka import AIOKafkaConsumer
-
     return AIOKafkaConsumer(
         *topics,
         bootstrap_servers=servers,

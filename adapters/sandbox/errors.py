@@ -1,7 +1,5 @@
 """The sandbox's exceptions. Each has a user-facing message, in some cases followed by a log excerpt."""
 
-from __future__ import annotations
-
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.extras import requires_extra
 

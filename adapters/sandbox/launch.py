@@ -1,7 +1,5 @@
 """The Java command line for a node's server: main class, JVM flags and logging."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from dataclasses import replace

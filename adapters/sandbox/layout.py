@@ -1,7 +1,5 @@
 """The nodes of a sandbox, and the locations of their files in its data directory."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import shutil

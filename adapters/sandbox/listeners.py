@@ -1,7 +1,5 @@
 """The broker listeners of a secured sandbox: one for each way to connect, and some that a client must reject."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """The lock files, which list the jars of each release with their SHA-256 checksums."""
 
-from __future__ import annotations
-
 import hashlib
 import tomllib
 from importlib.resources import files

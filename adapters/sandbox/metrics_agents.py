@@ -1,7 +1,5 @@
 """The jars, JVM flags and properties that give a sandbox broker a metrics endpoint."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """The servers' properties files, tuned for a small footprint, fast startup and fast failure detection."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """The Kafka versions that a sandbox can run, and the features of each."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Final

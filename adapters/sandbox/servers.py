@@ -1,7 +1,5 @@
 """Starting servers, waiting until they are ready and stopping them, with the handling of failures along the way."""
 
-from __future__ import annotations
-
 import shutil
 import time
 from collections.abc import Callable, Collection, Sequence

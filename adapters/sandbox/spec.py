@@ -1,7 +1,5 @@
 """The types that describe a sandbox's configuration and status."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The sandbox's state file, which records the started nodes so that another process can find, stop or resume them."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import field, replace
 from pathlib import Path

@@ -6,8 +6,6 @@ writes a file with only the bootstrap records instead of the snapshot. A broker'
 `meta.properties`. The sandbox therefore formats one directory and writes the others itself.
 """
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from collections.abc import Sequence

@@ -2,8 +2,6 @@
 transactions, and consumer groups.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools
@@ -12,14 +10,16 @@ import logging
 import threading
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
+lazy from concurrent.futures import Future
+
+lazy from aiokafka import AIOKafkaProducer
+lazy from aiokafka.admin import AIOKafkaAdminClient, NewTopic
+lazy from aiokafka.errors import KafkaError
 
 from ktui.adapters.sandbox.consumers import SAMPLE_CONSUMERS, commit_partial_offsets, consume_forever
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.frozen import frozen
-
-if TYPE_CHECKING:
-    from concurrent.futures import Future
 
 # Without a handler, Python would print aiokafka's log messages to standard error.
 logging.getLogger("aiokafka").addHandler(logging.NullHandler())
@@ -112,8 +112,6 @@ async def _retry_forever(work: Callable[[], Coroutine[Any, Any, None]]) -> None:
 
     Each task retries on its own, so a dead broker blocks only the tasks that need it.
     """
-    from aiokafka.errors import KafkaError
-
     while True:
         try:
             return await work()
@@ -126,8 +124,6 @@ def write_burst(bootstrap_servers: str, brokers: int) -> int:
 
     Return the number of records, counting a transactional pair as one. Raises SandboxError if that fails.
     """
-    from aiokafka.errors import KafkaError
-
     rounds = _BURST_RECORDS // len(ACTIVE_TOPICS)
 
     async def run_burst() -> None:
@@ -164,8 +160,6 @@ async def _produce_burst(servers: str, stream: SampleTopic, rounds: int) -> None
 
 async def _create_topics(servers: str, brokers: int, streams: Sequence[SampleTopic]) -> None:
     """Create the missing topics, and wait until each has a partition with a leader."""
-    from aiokafka.admin import AIOKafkaAdminClient
-
     admin = AIOKafkaAdminClient(bootstrap_servers=servers, client_id="ktui-sandbox")
     await admin.start()
     try:
@@ -195,8 +189,6 @@ async def _find_unready_topics(admin: Any, streams: Sequence[SampleTopic]) -> li
 
 def _new_topic(stream: SampleTopic, brokers: int) -> Any:
     """Build the `NewTopic` for a sample topic, capping its replicas and min ISR at the number of brokers."""
-    from aiokafka.admin import NewTopic
-
     return NewTopic(
         stream.topic,
         stream.partitions,
@@ -207,8 +199,6 @@ def _new_topic(stream: SampleTopic, brokers: int) -> Any:
 
 def _create_producer(servers: str, stream: SampleTopic) -> Any:
     """Create an aiokafka producer with the topic's compression and transaction settings."""
-    from aiokafka import AIOKafkaProducer
-
     return AIOKafkaProducer(
         bootstrap_servers=servers,
         client_id="ktui-sandbox",

@@ -1,7 +1,5 @@
 """Lists the fields of an Avro schema. A named type is expanded where it is defined and only named elsewhere."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

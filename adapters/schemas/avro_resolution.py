@@ -3,8 +3,6 @@
 Source: "Schema Resolution" in the Avro specification.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Checks whether a new schema satisfies a subject's compatibility level, and explains why it does not."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The names of the Schema Registry compatibility levels."""
 
-from __future__ import annotations
-
 from typing import Final
 
 NO_COMPATIBILITY: Final = "NONE"

@@ -5,8 +5,6 @@ target's schemas are fetched and compared with that. The fingerprint omits logic
 messages, and a null hides its field's type, so every line is also decoded and compared with its exported JSON.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Compares two schemas field by field."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.common.errors import ConfigError

@@ -1,7 +1,5 @@
 """A format-independent description of one schema field."""
 
-from __future__ import annotations
-
 import json
 
 from ktui.frozen import frozen

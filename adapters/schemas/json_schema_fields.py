@@ -1,7 +1,5 @@
 """Lists the properties of a JSON Schema, including those of its definitions. References are named but not followed."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Detects a record that is about to be written as plain text, although its topic has a schema."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from contextlib import suppress

@@ -1,13 +1,12 @@
 """Lists the fields and field numbers of a Protobuf schema, and renders descriptors as `.proto` text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Any
 
 from ktui.adapters.records.decoding.registry_client import is_base64
 from ktui.adapters.schemas.field import SchemaField
+lazy from ktui.adapters.records.decoding.proto_text import deserialize_descriptor, parse_proto
 
 
 def protobuf_fields(text: str) -> Iterator[tuple[str, SchemaField]]:
@@ -45,8 +44,6 @@ def to_proto_text(text: str) -> str:
 
 def _parse_descriptor(text: str) -> Any:
     """Parse `.proto` text or a base64 descriptor into a file descriptor."""
-    from ktui.adapters.records.decoding.proto_text import deserialize_descriptor, parse_proto
-
     return deserialize_descriptor(text) if is_base64(text) else parse_proto(text)
 
 

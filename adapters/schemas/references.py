@@ -1,7 +1,5 @@
 """Parses schema references typed by the user, such as `shop.Item=item-value:2`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """A cache of a registry's subjects, which loads all names up front and details only for the subjects on screen."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time
@@ -28,7 +26,7 @@ RETRY_INTERVAL_S: Final = 5.0
 """The interval at which the subject list is fetched again after a failure."""
 MAX_CONCURRENT_REQUESTS: Final = 8
 
-SchemaUsage = tuple[SchemaId, str]
+type SchemaUsage = tuple[SchemaId, str]
 """A schema ID and a topic that has records written with that schema."""
 
 

@@ -1,7 +1,5 @@
 """A blocking client for Schema Registry subjects. Call it from async code through `call_registry`."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Callable, Mapping, Sequence
@@ -39,7 +37,7 @@ _EXTRA_FIELDS: Final = ("metadata", "ruleSet")
 _LEVEL_KEYS: Final = ("compatibilityLevel", "compatibility")
 _MIN_RELEASE_FOR_LEVEL_RESET: Final = 8
 """The first Confluent release that can clear a subject's compatibility level without its other config."""
-VersionExtras = Mapping[str, Any]
+type VersionExtras = Mapping[str, Any]
 _CONTEXT: Final = re.compile(r":[^:]*:")
 _TOPIC_SUBJECT: Final = re.compile(r"(?:.*:)?([\w.-]+)-(?:key|value|[\w.]+\.[A-Z]\w*)", re.ASCII)
 """Matches subjects named after a topic. The last form is topic and record, as in `orders-shop.Order`, which

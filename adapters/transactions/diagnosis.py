@@ -1,7 +1,5 @@
 """Collects the evidence for verdicts on open transactions, using only read requests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from itertools import count

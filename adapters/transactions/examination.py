@@ -1,7 +1,5 @@
 """Identifies the transactions that hold partitions back, and gets a verdict on each."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Container, Mapping
 from typing import Final

@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from ktui.frozen import frozen
+lazy from ktui.adapters.client.types import TopicPartition
 
 if TYPE_CHECKING:
     from ktui.adapters.client.requests.transactions import Transaction
-    from ktui.adapters.client.types import TopicPartition
     from ktui.adapters.cluster.model import ReadFailure
 
 TRANSACTIONS: Final = "transactions"

@@ -4,8 +4,6 @@ A background scan examines only suspects: partitions that were held at the same 
 scan, or that no earlier scan covered. Without suspects, it costs two ListOffsets requests per broker.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence

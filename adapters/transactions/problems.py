@@ -1,7 +1,5 @@
 """Turns the result of a transaction scan into problems, one per partition. Does no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

@@ -3,8 +3,6 @@
 This needs only Describe on the topics, and works on every Kafka version.
 """
 
-from __future__ import annotations
-
 import asyncio
 from array import array
 from bisect import bisect_right

@@ -1,7 +1,5 @@
 """Records which partitions a scan could not read, and why."""
 
-from __future__ import annotations
-
 from array import array
 from collections import Counter
 from collections.abc import Collection, Iterator, KeysView, MutableMapping, Sequence

@@ -13,9 +13,9 @@ from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
 from ktui.frozen import frozen
+lazy from ktui.adapters.client.requests.describe_producers import ActiveProducer
 
 if TYPE_CHECKING:
-    from ktui.adapters.client.requests.describe_producers import ActiveProducer
     from ktui.adapters.client.requests.transactions import Transaction
 
 ONGOING: Final = "Ongoing"

@@ -1,14 +1,12 @@
 """Runs the upgrade check: reads the nodes, then only the evidence that the remaining steps need. It never writes."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.brokers.safe_to_stop.probes import StopProbes
 from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
@@ -35,9 +33,8 @@ from ktui.adapters.upgrades.nodes import NodeReader
 from ktui.adapters.upgrades.report import applicable_rules, build_report
 from ktui.adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_request_metrics
 from ktui.adapters.upgrades.rules import TOPIC_KEYS
-
-if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.connection.protocol import ZkSession
+lazy from ktui.adapters.zookeeper.connection.protocol import ZkSession
+lazy from ktui.adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
 
 type OpenSession = Callable[[], Awaitable[ZkSession]]
 """A function that returns a session with the cluster's ZooKeeper, or raises AdapterError."""
@@ -117,8 +114,6 @@ class UpgradeCheck:
         return None if result.code else False
 
     async def _read_zookeeper(self, facts: UpgradeFacts) -> UpgradeFacts:
-        from ktui.adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
-
         if len(facts.zookeeper_brokers) < len(
             facts.brokers
         ):  # A KRaft broker proves that the copy is complete.

@@ -3,8 +3,6 @@
 `tests/integration/test_upgrade_configs.py` compares these with each release's own `KafkaConfig`.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.requests.config_values import ConfigValue

@@ -1,7 +1,5 @@
 """The functions that find the brokers, controllers and topics that break the rules in `rules.py`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from fnmatch import fnmatchcase
@@ -30,7 +28,7 @@ from ktui.adapters.upgrades.migration_znode import znode_fault
 from ktui.adapters.upgrades.route import Step, has_migration_started, is_metadata_copied, remaining_steps
 from ktui.frozen import frozen
 
-ConfigTest = Callable[[ConfigValue], bool]
+type ConfigTest = Callable[[ConfigValue], bool]
 
 DYNAMIC: Final = frozenset({ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT})
 _PROTOCOL: Final = "inter.broker.protocol.version"

@@ -1,7 +1,5 @@
 """Detects the dynamic broker configs that Kafka 3.9 applies and a later release ignores."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.requests.config_values import ConfigValue

@@ -1,7 +1,5 @@
 """The facts about a cluster that the upgrade rules judge."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import field

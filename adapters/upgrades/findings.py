@@ -1,7 +1,5 @@
 """The types of upgrade rules, their findings and the report."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, field
 from enum import StrEnum

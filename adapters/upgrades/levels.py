@@ -3,8 +3,6 @@
 Sources: `MetadataVersion.java` and the feature enums beside it, in Kafka 4.4.0.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@ A controller that finds an offset there skips the copy. Once its own log has pas
 empty metadata to ZooKeeper, which deletes every topic (KAFKA-17146).
 """
 
-from __future__ import annotations
-
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.upgrades.facts import UpgradeFacts
 from ktui.adapters.zookeeper.decode import MIGRATION, parse_integer, parse_json_object, parse_migration_node

@@ -1,7 +1,5 @@
 """Reads the API versions, features and configs of every broker, and of every controller that can be reached."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Container, Iterable, Mapping, Sequence
 from contextlib import nullcontext, suppress

@@ -1,7 +1,5 @@
 """Applies the rules to the facts. This module does no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads the request versions that a broker has served from its metrics, since no Kafka request reports them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from typing import Final

@@ -1,7 +1,5 @@
 """The steps that lead from a cluster's current state to a target release."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from typing import Final

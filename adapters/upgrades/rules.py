@@ -1,7 +1,5 @@
 """The table of upgrade rules. Each row names its source, and "tested" marks those that were tried on real servers."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.model import Mode

@@ -1,7 +1,5 @@
 """Saves the groups' histories across restarts, to distinguish crashed consumers from abandoned groups."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 Without this, a watcher that is restarted every ten seconds would get its account locked.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The health history of a cluster over the last day, as its watcher recorded it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from enum import StrEnum
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Runs an alert sender for each receiver of one cluster, including receivers whose address is unreadable at first."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Records a watched cluster to disk."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from ktui.adapters.common.errors import ConfigError

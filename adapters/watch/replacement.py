@@ -3,8 +3,6 @@
 The new cluster is usually healthy, so without this its appearance would pass for a recovery.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final, NamedTuple
 
 from ktui.adapters.problems.model import ProblemKind, Severity

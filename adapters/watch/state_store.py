@@ -1,7 +1,5 @@
 """The directory in which a watcher keeps its state for one cluster. JSON files are replaced atomically."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import logging

@@ -1,7 +1,5 @@
 """Keeps the sources of one watched cluster running, respects authentication backoff, and explains outages."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time
@@ -38,7 +36,7 @@ _POLL_INTERVAL_S: Final = 0.1
 _CONNECTED_POLL_INTERVAL_S: Final = 0.5
 _EMPTY_STATE: Final = ClusterState()
 
-CompanionTask = Callable[[LiveCluster], Coroutine[Any, Any, None]]
+type CompanionTask = Callable[[LiveCluster], Coroutine[Any, Any, None]]
 """A coroutine function that runs alongside a cluster from its brokers' first response until it is cancelled."""
 
 

@@ -3,8 +3,6 @@
 Also defines the Prometheus metrics for the cluster's problems and for the watcher's own health.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ Source: Kafka's `ZkAclStore` in `kafka/zk/ZkData.scala`. The first path holds li
 the other pattern types, from Kafka 2.0.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any, ClassVar, Final

@@ -1,7 +1,5 @@
 """The base class for parts of the ZooKeeper tree that have few, small znodes. No I/O."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterable
 from typing import ClassVar

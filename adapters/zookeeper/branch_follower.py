@@ -1,7 +1,5 @@
 """Follows a branch with recursive watches, or through the brokers' change notifications on older servers."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """One-off reads of a cluster's ID and broker addresses from ZooKeeper."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

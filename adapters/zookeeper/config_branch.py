@@ -3,8 +3,6 @@
 Source: Kafka's `ConfigEntityZNode` and `DynamicConfigManager`. User and client names are URL-encoded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import ClassVar, Final
 from urllib.parse import unquote

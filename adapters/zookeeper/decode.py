@@ -4,8 +4,6 @@ Source: Kafka's `kafka/zk/ZkData.scala`, 0.10 to 3.9. The parsers raise `Unreada
 that a corrupt znode is never mistaken for a missing one.
 """
 
-from __future__ import annotations
-
 import json
 from base64 import urlsafe_b64decode
 from binascii import Error as Base64Error

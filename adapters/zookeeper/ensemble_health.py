@@ -1,7 +1,5 @@
 """Decides how many more server failures a working ZooKeeper ensemble can survive."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Sequence
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Tracks the finalized feature levels in `/feature`. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import ClassVar
 

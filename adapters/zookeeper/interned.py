@@ -1,7 +1,5 @@
 """A memoizing dictionary, so that each distinct value is decoded and validated only once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Follows the brokers, the controller, the cluster ID and the state of a migration to KRaft."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

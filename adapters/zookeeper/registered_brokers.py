@@ -4,8 +4,6 @@ Source: Kafka's `BrokerIdZNode` in `kafka/zk/ZkData.scala`, from version 1 (Kafk
 which adds features).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Final

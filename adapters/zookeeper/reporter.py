@@ -1,7 +1,5 @@
 """Reports the events and faults of the ZooKeeper source to its sink."""
 
-from __future__ import annotations
-
 import time
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp

@@ -1,7 +1,5 @@
 """Sorts long lists of names without blocking other threads."""
 
-from __future__ import annotations
-
 import asyncio
 from heapq import merge
 from itertools import islice

@@ -3,8 +3,6 @@
 It sets watches on a few fixed znodes and on whole trees, and reads the changed znodes in bulk.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Collection, Coroutine

@@ -6,8 +6,6 @@ of most classes that it imports. `@mutable` likewise replaces `@dataclass(slots=
 start-up 3% slower. Neither supports `InitVar`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import MISSING, Field, FrozenInstanceError, dataclass, field, fields
 from functools import partial

@@ -1,7 +1,5 @@
 """Measurements of which a part is missing. The adapters produce them, and the widgets draw them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 

@@ -1,7 +1,5 @@
 """Rates that were derived from record timestamps, not sampled. The adapters produce them, and the widgets draw them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.lower_bound import derived_from

@@ -1,7 +1,5 @@
 """Grants and revokes the permissions of a secured sandbox's guest user, through librdkafka."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

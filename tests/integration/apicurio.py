@@ -1,7 +1,5 @@
 """A real schema registry: Apicurio Registry, which keeps everything in memory and speaks Confluent's API."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import tarfile

@@ -1,7 +1,5 @@
 """Authorizer settings for KRaft and ZooKeeper clusters."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import pytest

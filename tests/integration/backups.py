@@ -1,7 +1,5 @@
 """Builds topics with librdkafka, and compares them and their groups with kcat."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import subprocess

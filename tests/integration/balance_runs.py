@@ -1,7 +1,5 @@
 """Clusters and helpers for tests of batched reassignments."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Follows three clusters in the cluster list while they fail and recover."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Writes profiles for several clusters."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

@@ -1,7 +1,5 @@
 """Types into the console's command bar."""
 
-from __future__ import annotations
-
 from tests.support.programs.terminal import Terminal
 
 

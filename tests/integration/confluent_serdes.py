@@ -1,7 +1,5 @@
 """Confluent's serializers and sample schemas."""
 
-from __future__ import annotations
-
 import json
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Shared KRaft and ZooKeeper clusters. Each starts on first use, and a process runs only one at a time."""
 
-from __future__ import annotations
-
 import shutil
 import signal
 import time

@@ -1,7 +1,5 @@
 """A sandbox with Kafka Connect, and direct access to its worker's REST API."""
 
-from __future__ import annotations
-
 import json
 import urllib.error
 import urllib.request

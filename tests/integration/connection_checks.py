@@ -1,7 +1,5 @@
 """Checks that the main features work over a connection."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.integration.secured import Secured

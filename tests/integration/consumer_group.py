@@ -1,7 +1,5 @@
 """A real consumer group for tests to change."""
 
-from __future__ import annotations
-
 import time
 import uuid
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Temporarily runs a sandbox's broker with other properties, another version or another network."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import sys

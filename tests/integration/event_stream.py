@@ -1,7 +1,5 @@
 """Runs `ktui events --json` on a real cluster, and matches its lines."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

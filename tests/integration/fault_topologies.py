@@ -1,7 +1,5 @@
 """The topologies of the random-fault tests."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

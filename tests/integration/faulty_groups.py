@@ -1,7 +1,5 @@
 """Consumer groups that each have a different problem."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Shared helpers for tests of share groups and streams groups."""
 
-from __future__ import annotations
-
 import base64
 import json
 

@@ -1,7 +1,5 @@
 """A private MIT Kerberos KDC, for machines that have its programs installed."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Drives the console's forms and dialogs by keyboard."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from tests.support.programs.terminal import Terminal

@@ -1,7 +1,5 @@
 """Runs ktui as a subprocess."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

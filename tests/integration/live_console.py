@@ -1,7 +1,5 @@
 """Runs the console in a pseudo-terminal and waits for its screens."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final

@@ -1,7 +1,5 @@
 """Follows the metadata log of a real cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Sequence

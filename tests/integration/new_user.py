@@ -1,7 +1,5 @@
 """The steps of a new user, who follows the README from an empty home directory."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """Commits offsets on a real cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import closing, suppress
 

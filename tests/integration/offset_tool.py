@@ -1,7 +1,5 @@
 """Runs Kafka's consumer groups tool."""
 
-from __future__ import annotations
-
 import subprocess
 
 from ktui.adapters.sandbox.artifacts.downloads import class_path

@@ -1,7 +1,5 @@
 """Creates topics and reads them back with librdkafka."""
 
-from __future__ import annotations
-
 import os
 import random
 import subprocess

@@ -1,7 +1,5 @@
 """Watches the throughput of a real cluster."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Runs ktui against a real cluster with a private state directory, and checks the results with librdkafka."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

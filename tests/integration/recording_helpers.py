@@ -1,7 +1,5 @@
 """Unpacks and compares recordings of real clusters."""
 
-from __future__ import annotations
-
 import zlib
 from dataclasses import replace
 from pathlib import Path

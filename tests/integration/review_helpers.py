@@ -1,7 +1,5 @@
 """Produces old records and reads the findings of `ktui topic review`."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable, Mapping
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Helpers for tests that replace credentials under a running `ktui watch`."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Runs `ktui broker may-stop` and reads its verdict."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Produces records of every kind."""
 
-from __future__ import annotations
-
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.tails import CODECS, Sent, TrackingProducer
 

@@ -1,7 +1,5 @@
 """`ktui sandbox` as a process, for the tests of the sandbox."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

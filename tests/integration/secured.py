@@ -1,7 +1,5 @@
 """A secured sandbox with a listener and a properties file for each way to connect, and helpers that run ktui."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Real nodes with no PLAINTEXT listener. Unlike a sandbox's nodes, they also authenticate to each other."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

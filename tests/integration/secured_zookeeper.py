@@ -1,7 +1,5 @@
 """A real ZooKeeper that requires authentication or TLS."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import subprocess

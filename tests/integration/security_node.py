@@ -1,7 +1,5 @@
 """One real node with a listener for each security protocol."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import time

@@ -1,7 +1,5 @@
 """One real KRaft or ZooKeeper-mode broker, with the listeners, jars and advertised addresses that a test needs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Topic, partition and broker changes on KRaft and ZooKeeper clusters, verified by an independent client."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Topic, partition, config and group changes made by keyboard, verified with librdkafka."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Changes that fail on missing permissions, policies, disabled deletion or quotas, and unregistering brokers."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 from collections.abc import Iterator

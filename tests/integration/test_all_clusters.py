@@ -1,7 +1,5 @@
 """The cluster list in a real terminal, on real clusters."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """An application with only the ACLs that `--consumer` and `--producer` create, on both authorizers."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

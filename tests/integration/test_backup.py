@@ -1,7 +1,5 @@
 """Backups and restores on one real broker, checked with kcat and librdkafka."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -1,7 +1,5 @@
 """A leader is killed during a backup, and another during the restore."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

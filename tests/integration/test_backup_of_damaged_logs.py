@@ -1,7 +1,5 @@
 """Tails, backups and deletions on a real broker whose segment files are damaged, or only compacted."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Batched reassignments on real brokers, with faults, checked by independent clients and on the disks."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

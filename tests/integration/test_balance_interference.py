@@ -1,7 +1,5 @@
 """Batched reassignments on real brokers, beside other operators, busy producers, a filling disk and a dying broker."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Balancing brokers whose log directories are on separate file systems."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -3,8 +3,6 @@
 Each mode has one cluster, and a console on each route watches every fault.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Collection, Iterator

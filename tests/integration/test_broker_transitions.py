@@ -1,7 +1,5 @@
 """What ktui says about healthy brokers while they are restarted or get a new listener."""
 
-from __future__ import annotations
-
 import json
 import os
 import threading

@@ -1,7 +1,5 @@
 """The bundle in a minimal Debian without Python, run by an ordinary user whose home directory is read-only."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

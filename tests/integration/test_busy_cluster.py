@@ -1,7 +1,5 @@
 """Half an hour of a busy but healthy cluster, where clients join, leave and rebalance constantly."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """A running watcher follows new client certificates and CAs, on a real broker that requires mTLS."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Commands that change many topics or groups: their requests, and the outcome of each item if one fails."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """Every client request on real KRaft and ZooKeeper clusters, compared with independent clients."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable

@@ -3,8 +3,6 @@
 Problems that need customised brokers are in `test_cluster_problems_custom_brokers.py`.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Problems that need a customised broker: two disks, another version, its own network, an expiring certificate."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Brokers that ktui cannot reach are not shown as healthy, even if the cluster itself sees no fault."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

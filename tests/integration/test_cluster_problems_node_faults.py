@@ -1,7 +1,5 @@
 """Each fault of one broker or controller is one problem in the console and in `status`, and one alert."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator, Mapping

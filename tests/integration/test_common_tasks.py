@@ -1,7 +1,5 @@
 """Common tasks stay within a budget of keystrokes. Typed names are not counted."""
 
-from __future__ import annotations
-
 import json
 import re
 import threading

@@ -3,8 +3,6 @@
 The release is only a witness. Where an independent truth exists, it decides.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import time

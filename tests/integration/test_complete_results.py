@@ -1,7 +1,5 @@
 """While a broker hangs or a coordinator loads, every read command prints all its rows or exits with an error."""
 
-from __future__ import annotations
-
 import json
 import struct
 from collections.abc import Iterator, Mapping

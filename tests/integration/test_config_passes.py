@@ -1,7 +1,5 @@
 """When a console reads the topic configs of a real cluster, with and without access to ZooKeeper."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock
 from uuid import uuid4
 

@@ -1,7 +1,5 @@
 """Every topic config and dynamic broker config of the newest Kafka either has a warning or is known to need none."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

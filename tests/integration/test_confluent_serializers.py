@@ -1,7 +1,5 @@
 """ktui and Confluent's serializers read each other's records, using a real schema registry."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The connect form on real listeners: given an address, it asks for what that listener requires."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

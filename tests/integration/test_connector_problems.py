@@ -1,7 +1,5 @@
 """Connector failures on real Connect workers: the console and `ktui status` report the same problems."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator, Mapping

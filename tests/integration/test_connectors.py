@@ -1,7 +1,5 @@
 """`ktui connector` and `:connectors` on real Connect workers, in every connector state."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The console's memory on a real cluster whose brokers fail and return repeatedly."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

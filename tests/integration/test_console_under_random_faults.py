@@ -3,8 +3,6 @@
 Set KTUI_TEST_SEED to try another sequence. A run reports all its mismatches, each with the screen's text.
 """
 
-from __future__ import annotations
-
 import random
 import re
 import signal

@@ -1,7 +1,5 @@
 """Commands succeed right after the controller dies, in KRaft and ZooKeeper mode."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Final, NamedTuple

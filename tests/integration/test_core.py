@@ -4,8 +4,6 @@ An operator opens the console on an ordinary production cluster, with KRaft or Z
 terminal. Each test presses keys, reads the screen, and compares it with what an independent client sees.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 import time

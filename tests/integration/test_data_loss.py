@@ -1,7 +1,5 @@
 """Changes and advice that can lose records or stop writes. Most run on one broker with Kafka's `LocalTieredStorage`."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import time

@@ -1,7 +1,5 @@
 """With Kafka's default timeouts, a dead broker is flagged long before it is fenced, and keeps one start time."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Dead-letter records on real brokers: counted by cause, and sent back exactly once even if ktui is killed."""
 
-from __future__ import annotations
-
 import json
 import random
 import signal

@@ -1,7 +1,5 @@
 """Dead-letter records written by Kafka Connect and by a share group, and send-back without transactions."""
 
-from __future__ import annotations
-
 import json
 import uuid
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The manual's settings for Docker start a real broker that ktui finds healthy. No container is involved."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The forecast of an unclean election, checked against what real brokers then elect and lose."""
 
-from __future__ import annotations
-
 import json
 import re
 import secrets

@@ -1,7 +1,5 @@
 """Follows the advice of an unclean election plan on real brokers, and checks which records remain."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """`ktui events --json` on real clusters: the events, their order and their causes."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import uuid

@@ -1,7 +1,5 @@
 """Connecting to secured brokers with the files that a host already has, including the brokers' own."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path

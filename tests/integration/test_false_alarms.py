@@ -1,7 +1,5 @@
 """A healthy cluster with untidy traffic has no problem that needs attention."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A real broker that looks healthy in its metadata and cannot serve clients."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

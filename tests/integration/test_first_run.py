@@ -1,7 +1,5 @@
 """A new user follows the README from an empty home directory, then creates, tails and deletes a topic."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Thirty users watch a ZooKeeper outage, and the broker keeps serving. The evidence comes from the broker."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator, Sequence

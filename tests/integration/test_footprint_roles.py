@@ -3,8 +3,6 @@
 Each cluster passes through all the outages in turn and never recovers, so the whole matrix needs only two.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """A sandbox's only broker writes to a small tmpfs that fills up."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

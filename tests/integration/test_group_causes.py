@@ -1,7 +1,5 @@
 """Each cause of lag, provoked on real clusters, is diagnosed and located correctly."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Offset and group changes on KRaft and ZooKeeper clusters, verified with librdkafka consumers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

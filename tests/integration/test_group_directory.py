@@ -1,7 +1,5 @@
 """Groups on a fresh cluster, with prefixed ACLs, and while their broker restarts."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import subprocess

@@ -1,7 +1,5 @@
 """Group history read from real coordinators, compared with what the consumers did."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Skipping records and offset files on real clusters, verified with librdkafka and Kafka's own tool."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from functools import partial

@@ -3,8 +3,6 @@
 The console and `ktui status` report the same problems, and none after recovery.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Iterator, Mapping

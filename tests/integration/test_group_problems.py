@@ -1,7 +1,5 @@
 """Group problems on a real cluster appear in the problem list, and clear when the group recovers."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 

@@ -1,7 +1,5 @@
 """Group configs, share group offsets and Streams topologies on real Kafka, checked with Kafka's own tools."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Lag and resets of groups that lack an offset in some partitions, verified with librdkafka and Kafka's own tool."""
 
-from __future__ import annotations
-
 import json
 import random
 import subprocess

@@ -1,7 +1,5 @@
 """Groups on KRaft and ZooKeeper clusters, compared with the consumers' own state."""
 
-from __future__ import annotations
-
 import json
 import re
 import uuid

@@ -3,8 +3,6 @@
 Each version gets two brokers with an authorizer. Broker 1 holds the internal topics, so it is every coordinator.
 """
 
-from __future__ import annotations
-
 import asyncio
 import io
 import json

@@ -1,7 +1,5 @@
 """The bytes that reach a terminal while it shows hostile records from real clusters."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path

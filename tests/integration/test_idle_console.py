@@ -1,7 +1,5 @@
 """A console on an idle, healthy cluster writes nothing to the terminal."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 
 import pytest

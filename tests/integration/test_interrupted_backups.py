@@ -1,7 +1,5 @@
 """Real restores and backups, interrupted in every way: what ktui reports and what remains."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Kerberos authentication on a real broker with a real KDC, if one is installed."""
 
-from __future__ import annotations
-
 import os
 import signal
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The main commands and all console screens on franz-go's kfake, as it is and imitating hosted services."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Lag on KRaft and ZooKeeper clusters, compared with what a consumer then reads."""
 
-from __future__ import annotations
-
 import time
 import uuid
 from collections import defaultdict

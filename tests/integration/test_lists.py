@@ -1,7 +1,5 @@
 """`broker list`, `broker describe` and `partition list` agree with kcat, healthy and with a broker down."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

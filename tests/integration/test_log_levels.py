@@ -1,7 +1,5 @@
 """Broker log levels on real brokers: Log4j 2 in KRaft mode, and reload4j in ZooKeeper mode."""
 
-from __future__ import annotations
-
 import json
 import signal
 from collections.abc import Iterator

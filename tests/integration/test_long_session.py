@@ -1,7 +1,5 @@
 """A console and a watcher stay open for two hours on the production-like workload, and their usage levels off."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Sequence

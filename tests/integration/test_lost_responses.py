@@ -1,7 +1,5 @@
 """The response to a change is lost: ktui checks whether it was applied, or reports the outcome as unknown."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """ktui works with the lowest versions of its direct dependencies that `pyproject.toml` allows."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The cluster state from the metadata log matches the brokers' Metadata responses."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ Kafka 3.9 does not complete a fetch when only the high watermark advances. Snaps
 here, so that the log start overtakes a paused reader.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time

@@ -1,7 +1,5 @@
 """A real cluster during its migration from ZooKeeper to KRaft."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import time

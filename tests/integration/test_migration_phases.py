@@ -3,8 +3,6 @@
 Server starts are costly, so the test collects the mismatches of all phases.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

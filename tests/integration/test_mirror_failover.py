@@ -1,7 +1,5 @@
 """The verdicts of `ktui mirror status`, against what consumers read after a failover behind a real MirrorMaker."""
 
-from __future__ import annotations
-
 import json
 import random
 import shutil

@@ -1,7 +1,5 @@
 """What the target's console, metrics and commands report about a real MirrorMaker."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`ktui mirror status` against a real MirrorMaker that is killed and restarted, and whose source then dies."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import time

@@ -1,7 +1,5 @@
 """Missing permissions, ACLs, users and quotas on real KRaft and ZooKeeper authorizers."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Every command that prints a table or a plan, in a real terminal and with the production-like workload's names."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import chdir

@@ -9,8 +9,6 @@ acknowledged writes. Once Kafka has reacted, the test checks `status`, `topic de
 `--live-log`.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """OAuth on a real broker that validates the signature and expiry of tokens. Its controller has no SASL."""
 
-from __future__ import annotations
-
 import os
 import signal
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Live and hanging transactions on a real broker: only a provably hanging one gets the abort command."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """During an outage, ktui's advice brings back every acknowledged record, and its plans refuse what would not."""
 
-from __future__ import annotations
-
 import json
 import logging
 import re

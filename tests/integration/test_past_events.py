@@ -1,7 +1,5 @@
 """`ktui events --since` after seeded faults on real servers."""
 
-from __future__ import annotations
-
 import json
 import os
 import time

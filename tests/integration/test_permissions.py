@@ -1,7 +1,5 @@
 """The permissions table on real authorizers, for a principal with no ACLs, those of one row, or all."""
 
-from __future__ import annotations
-
 import json
 import re
 import signal

@@ -1,7 +1,5 @@
 """Compares the placement map with librdkafka's metadata, before and after a broker is killed."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

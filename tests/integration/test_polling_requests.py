@@ -1,7 +1,5 @@
 """The load on real clusters: one full Metadata request per snapshot, and little traffic when idle."""
 
-from __future__ import annotations
-
 import time
 from unittest.mock import create_autospec
 

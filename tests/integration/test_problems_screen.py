@@ -1,7 +1,5 @@
 """Each fault on a real cluster is one accurate problem in the console and `ktui status`, until it is fixed."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`ktui produce` on KRaft and ZooKeeper clusters, verified with librdkafka."""
 
-from __future__ import annotations
-
 import json
 import os
 import random

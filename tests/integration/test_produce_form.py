@@ -1,7 +1,5 @@
 """Records written with the console's produce form on real clusters, verified with librdkafka."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Text that is typed or pasted reaches Kafka unchanged, as librdkafka reads it, and mistakes are caught before that."""
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """The producer on real brokers: records that fit only compressed, records that are rejected, and quotas."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """A provisioning script that addresses its cluster with `-b`, checked with librdkafka."""
 
-from __future__ import annotations
-
 import json
 from uuid import uuid4
 

@@ -1,7 +1,5 @@
 """`ktui quorum` on real quorums, compared with Kafka's own `kafka-metadata-quorum`."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """Quorum loss and ZooKeeper outages: the missing nodes are reported, and the problems clear on recovery."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

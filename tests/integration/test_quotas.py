@@ -1,7 +1,5 @@
 """Quotas on real clusters of both kinds: what was set is listed, and a producer above its rate is slowed down."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Random keys, clicks, pastes and resizes neither crash nor freeze a console on a real cluster."""
 
-from __future__ import annotations
-
 import json
 import os
 from contextlib import closing, suppress

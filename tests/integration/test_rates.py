@@ -1,7 +1,5 @@
 """Measured throughput compared with the records acknowledged to librdkafka producers."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

@@ -1,7 +1,5 @@
 """Recordings of real clusters replay the live state, survive a killed recorder and contain no secrets."""
 
-from __future__ import annotations
-
 import random
 import signal
 import time

@@ -1,7 +1,5 @@
 """An hour of faults with traffic, groups and connectors, recorded into a directory by a recorder that is killed."""
 
-from __future__ import annotations
-
 import os
 import random
 import signal

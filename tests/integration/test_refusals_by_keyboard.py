@@ -1,7 +1,5 @@
 """The console reports a refused change at its key or in its dialog, and changes nothing."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """A healthy cluster behind a link with 300 ms latency and 2 Mbit/s, with SASL_SSL authentication that takes 3 s."""
 
-from __future__ import annotations
-
 import json
 import random
 import subprocess

@@ -1,7 +1,5 @@
 """The requests of the main commands, counted by a proxy. They must not grow per topic or per group."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A record from Confluent's serializer is edited in the console and resent, and Confluent's client reads it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A full rolling restart with the documented loop, while clients produce and consume."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

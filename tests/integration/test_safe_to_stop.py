@@ -1,7 +1,5 @@
 """`ktui broker may-stop` on a real cluster: a broker that has just died no longer counts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The predictions of `ktui broker may-stop` match what clients see when the broker is killed."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Collection, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Topologies that need a cluster of their own: combined nodes, and a migration from ZooKeeper to KRaft."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 Set KTUI_TEST_SEED to try another sequence. The seed fixes the faults; the answers also depend on timing.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import time

@@ -1,7 +1,5 @@
 """A running sandbox: its nodes, its faults and its traffic."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A sandbox starts and stops, and leaves no process behind however it ends."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import subprocess

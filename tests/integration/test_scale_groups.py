@@ -1,7 +1,5 @@
 """The console and the exporter with more groups than they read at once."""
 
-from __future__ import annotations
-
 import re
 import struct
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """`ktui mirror status` with a million internal records."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Many partitions on simulated brokers, with a real controller."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections import Counter

@@ -1,7 +1,5 @@
 """Reading more records than fit in ktui's memory limits."""
 
-from __future__ import annotations
-
 import json
 import time
 

@@ -1,7 +1,5 @@
 """10,000 topics on a real broker."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

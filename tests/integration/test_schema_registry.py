@@ -1,7 +1,5 @@
 """Each schema type, and the schema commands, with a real registry."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import urllib.request

@@ -1,7 +1,5 @@
 """Searching several topics of a real cluster, from the shell and the console."""
 
-from __future__ import annotations
-
 import json
 import signal
 import time

@@ -1,7 +1,5 @@
 """SASL and TLS on one real combined node, with a listener for each security protocol."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 

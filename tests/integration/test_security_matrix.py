@@ -1,7 +1,5 @@
 """Every connection method and connection failure on real brokers, in commands, a tail and the console."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A marked secret is planted in every setting that can hold one, and must appear in nothing that ktui writes."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """Stores from a real keytool, against a real broker, controller and ZooKeeper that require mutual TLS."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator

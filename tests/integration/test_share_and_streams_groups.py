@@ -1,7 +1,5 @@
 """Members, assignments, offsets and lag of a share group and a Streams group on a real coordinator."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

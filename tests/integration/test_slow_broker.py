@@ -1,7 +1,5 @@
 """Slow brokers on three real brokers, which serve metrics through the JMX exporter, Jolokia and Strimzi's reporter."""
 
-from __future__ import annotations
-
 import json
 import random
 import subprocess

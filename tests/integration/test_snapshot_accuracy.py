@@ -1,7 +1,5 @@
 """ktui's snapshot matches independent clients, on a healthy cluster and while brokers are down."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from uuid import uuid4
 

@@ -1,7 +1,5 @@
 """Reads and changes through a broker that has lost the controller or ZooKeeper, but still serves clients."""
 
-from __future__ import annotations
-
 import gzip
 from collections.abc import Iterator
 from contextlib import closing

@@ -1,7 +1,5 @@
 """With both replicas of a partition down, the advice never starts the stale one first."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

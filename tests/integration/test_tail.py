@@ -1,7 +1,5 @@
 """The records that a tail reads, compared with those that librdkafka produced."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

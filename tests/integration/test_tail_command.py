@@ -1,7 +1,5 @@
 """`ktui tail` as a process on real clusters: its output, how it ends, and how it handles its pipe."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

@@ -1,7 +1,5 @@
 """Tails during leader changes, broker failures and topic deletion, and on transactional or unusual logs."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace

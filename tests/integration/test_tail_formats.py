@@ -1,7 +1,5 @@
 """`ktui tail` on records from Kafka's serializers, Connect's JsonConverter and a Kafka Streams windowed count."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Tails of records from Kafka's Java console producer, and fetching from a follower."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Callable
 from pathlib import Path

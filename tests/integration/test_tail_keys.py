@@ -1,7 +1,5 @@
 """Key searches: they read every partition, unless a partitioner is named or can be inferred."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Tails through outages of real clusters: a restart of all brokers, and an offline partition."""
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Counts, fields and the latest record per key, compared with what kcat reads and SQLite computes."""
 
-from __future__ import annotations
-
 import asyncio
 import csv
 import io

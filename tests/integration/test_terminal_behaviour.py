@@ -1,7 +1,5 @@
 """The console in a pseudo-terminal: it never blocks on the network, and always restores the terminal."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -4,8 +4,6 @@ The logs have several segments, deleted records, compaction, emptied batches, tr
 order. Set KTUI_TEST_SEED to try others.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import time

@@ -1,7 +1,5 @@
 """Topic creation and deletion on KRaft and ZooKeeper clusters, verified by an independent client."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """`ktui topic diff` between a ZooKeeper-mode cluster and a KRaft cluster of a later release."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """`topic export`, `topic diff --source-file` and `topic list --by-prefix`, on topics that librdkafka has created."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

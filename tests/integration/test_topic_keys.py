@@ -1,7 +1,5 @@
 """`ktui topic keys` on real brokers, with records from librdkafka."""
 
-from __future__ import annotations
-
 import json
 import random
 import time

@@ -3,8 +3,6 @@
 Each version gets two brokers. Broker 2 runs without a log cleaner, and the last test kills it.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Past traffic on a real broker of three versions, against reading all records with librdkafka."""
 
-from __future__ import annotations
-
 import csv
 import json
 import random

@@ -1,7 +1,5 @@
 """Plans, `topic describe` and the review beside real Kafka Streams applications and a real MirrorMaker."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Iterator

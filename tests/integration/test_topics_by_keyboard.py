@@ -1,7 +1,5 @@
 """Topics created and deleted by keyboard, on clusters that create topics automatically."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """An unclean election that really loses records, as each source reports it."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Less common changes: copying a topic, manual assignments, draining a broker, broker configs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

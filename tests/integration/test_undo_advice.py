@@ -1,7 +1,5 @@
 """Follows each undo instruction that deletes something, and checks that nothing else is gone."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

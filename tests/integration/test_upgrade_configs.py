@@ -4,8 +4,6 @@ ktui judges the DescribeConfigs response that Kafka 3.9 gives for each file. It 
 target release's `KafkaConfig` rejects.
 """
 
-from __future__ import annotations
-
 import shutil
 from dataclasses import replace
 from typing import Any

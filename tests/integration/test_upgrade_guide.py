@@ -4,8 +4,6 @@ Unlike the sandbox's own migration, the guide uses `controller.quorum.bootstrap.
 Only the addresses, the node IDs, the log directories and the settings under test differ from its samples.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

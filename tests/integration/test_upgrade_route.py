@@ -1,7 +1,5 @@
 """Takes a cluster with data from Kafka 3.9 with ZooKeeper to Kafka 4.4, doing only what `ktui upgrade` advises."""
 
-from __future__ import annotations
-
 import json
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Proves the upgrade rules on real servers: the check predicts each failure, and ignoring it causes that failure."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

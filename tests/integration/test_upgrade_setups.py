@@ -1,7 +1,5 @@
 """Runs `ktui upgrade` on setups that the migration does not pass through."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

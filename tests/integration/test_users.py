@@ -1,7 +1,5 @@
 """SCRAM users created, changed and deleted on real brokers, verified by authenticating with librdkafka."""
 
-from __future__ import annotations
-
 import json
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The most common tasks on two brokers of every Kafka version and mode that the sandbox supports."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A cluster in its own network, with names that resolve only there, reached by SSH, a proxy or a command."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

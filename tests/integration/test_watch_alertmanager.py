@@ -1,7 +1,5 @@
 """Alerts reach a pager through a real Alertmanager that has the route of docs/guide/monitoring.md."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 import time

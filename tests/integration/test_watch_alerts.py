@@ -3,8 +3,6 @@
 The watcher is killed repeatedly meanwhile. The test takes a quarter of an hour.
 """
 
-from __future__ import annotations
-
 import json
 import signal
 import time

@@ -1,7 +1,5 @@
 """The metrics of a real cluster, as served and as stored by Prometheus, compared with Kafka's own tools."""
 
-from __future__ import annotations
-
 import re
 import signal
 import subprocess

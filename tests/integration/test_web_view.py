@@ -1,7 +1,5 @@
 """The web view in Chromium, directly and behind the manual's nginx example."""
 
-from __future__ import annotations
-
 import base64
 import os
 import re

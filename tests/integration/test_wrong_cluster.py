@@ -4,8 +4,6 @@ Broker 1 of cluster A advertises a port forward, which leads to broker 1 of clus
 topics and groups, so a change that went astray would succeed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

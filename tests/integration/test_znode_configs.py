@@ -1,7 +1,5 @@
 """Topic configs that ktui derives from znodes equal a broker's own response, on every ZooKeeper-mode release."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

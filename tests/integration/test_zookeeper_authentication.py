@@ -1,7 +1,5 @@
 """SASL, digest ACLs and TLS on a real ZooKeeper that hides Kafka's znodes from anonymous clients."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Brokers with two I/O threads keep serving while ZooKeeper is down and ktui keeps reading."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

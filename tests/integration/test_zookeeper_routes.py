@@ -1,7 +1,5 @@
 """On every route to ZooKeeper, ktui reaches the verdicts of 0.4.0, which always asked a broker."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """The ZooKeeper source on a real ZooKeeper, compared with independent clients."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import subprocess

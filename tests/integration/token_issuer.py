@@ -1,7 +1,5 @@
 """An OAuth issuer on loopback that signs RS256 tokens and publishes its key as JWKS."""
 
-from __future__ import annotations
-
 import base64
 import json
 import time

@@ -1,7 +1,5 @@
 """Checks topics on a real cluster."""
 
-from __future__ import annotations
-
 from confluent_kafka import KafkaError, KafkaException
 
 from tests.support.clients.independent import Librdkafka

@@ -1,7 +1,5 @@
 """A sandbox that is being migrated or upgraded, with the `ktui upgrade` commands to run against it."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Compares the problems in an idle console, in `ktui status` and in a console that starts later."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping

@@ -4,8 +4,6 @@ A digest covers the values of a field and their positions, but no Python names. 
 the release that wrote it: `python -m tests.released.replayed_values FILE > FILE.json`.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import sys

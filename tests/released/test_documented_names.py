@@ -1,7 +1,5 @@
 """Every name that a release's manual has shown still exists. The `compare` shard checks what the commands return."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """The files of 0.7.0 still yield the same values. Never regenerate or edit them to make a test pass."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

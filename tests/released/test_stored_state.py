@@ -4,8 +4,6 @@ Its commands, console and watcher ran against a ZooKeeper-mode cluster while bro
 comes from a second watcher, with two consumers.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

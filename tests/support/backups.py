@@ -1,7 +1,5 @@
 """Backup files for tests: the stored sample, and a writer that follows the manual and shares no code with ktui."""
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """Snapshots of a three-broker KRaft cluster in which one node has a fault."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from itertools import permutations

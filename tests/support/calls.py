@@ -1,7 +1,5 @@
 """Measures work in function calls, which unlike time are the same on every machine and in every run."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from types import FrameType

@@ -1,7 +1,5 @@
 """Extracts code blocks from the manual."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Pytest plugin that collects the figures that tests measure, and prints them as one table at the end."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 import pytest

@@ -1,7 +1,5 @@
 """Encodes text as editors, spreadsheets and PowerShell save it, for tests of file readers."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from pathlib import Path

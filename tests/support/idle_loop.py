@@ -1,7 +1,5 @@
 """Detects that an app is idle by inspecting its event loop. Textual would sleep and measure CPU time instead."""
 
-from __future__ import annotations
-
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Final

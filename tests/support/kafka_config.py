@@ -1,7 +1,5 @@
 """Generates server properties from Kafka's config definitions, and has a release's own `KafkaConfig` judge them."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -4,8 +4,6 @@ Serverless tests use the copies in `certificates/stores`. To recreate those, run
 `python -m tests.support.keytool_stores`.
 """
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from dataclasses import dataclass

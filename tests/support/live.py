@@ -1,7 +1,5 @@
 """Runs the feed without a console, so that tests can wait for snapshots."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable

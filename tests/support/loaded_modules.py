@@ -1,7 +1,5 @@
 """Reports the modules that a fresh interpreter loads."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Measures how long an event loop runs without yielding, in function calls, which do not depend on the machine."""
 
-from __future__ import annotations
-
 import asyncio
 from asyncio.events import Handle
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Encodes the records of MirrorMaker's internal topics. Each function returns a key and a value."""
 
-from __future__ import annotations
-
 import json
 import struct
 

@@ -1,7 +1,5 @@
 """Batches in which ordinary records of several schemas alternate with odd ones."""
 
-from __future__ import annotations
-
 import gzip
 import json
 from random import Random

@@ -1,7 +1,5 @@
 """Naming schemes that turn the short names of test data into the long names of production clusters."""
 
-from __future__ import annotations
-
 import re
 import uuid
 import zlib

@@ -1,7 +1,5 @@
 """Runs a ZooKeeper source and collects what it reports."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

@@ -1,7 +1,5 @@
 """Seeded records whose JSON and headers are as odd as masks can meet."""
 
-from __future__ import annotations
-
 import base64
 import json
 import random

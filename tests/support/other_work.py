@@ -1,7 +1,5 @@
 """Finds the threads and child processes that an idle event loop may be waiting for. This needs Linux's /proc."""
 
-from __future__ import annotations
-
 import sys
 import threading
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Pytest plugin that keeps each test to the ports that it owns."""
 
-from __future__ import annotations
-
 import errno
 import socket
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Parses each style sheet once per process. Textual would parse it again for every app."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 import pytest

@@ -5,8 +5,6 @@ nothing slow is involved, so that a failure shows up quickly. On a slow or busy 
 `KTUI_TEST_PATIENCE_FACTOR=3`.
 """
 
-from __future__ import annotations
-
 import os
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Pytest plugin that ends a run at once, with one sentence, if this host cannot run the tests on real servers."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import tempfile

@@ -1,7 +1,5 @@
 """Runs record queries without a broker."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Generates random schemas in every format, with payloads that match them."""
 
-from __future__ import annotations
-
 import base64
 import io
 import json

@@ -1,7 +1,5 @@
 """Generates arbitrary Unicode text, rich in the characters that terminals and inputs tend to lose."""
 
-from __future__ import annotations
-
 from random import Random
 
 _TRICKY = [

@@ -1,7 +1,5 @@
 """The output for a single record, which is a batch of one."""
 
-from __future__ import annotations
-
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.queries.field_syntax import parse_fields

@@ -1,7 +1,5 @@
 """Builds a record with default values, which a test can override."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.records.record import Record, TimestampType

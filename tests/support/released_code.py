@@ -1,7 +1,5 @@
 """Finds an earlier commit, so that a test can run it beside this checkout."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.tools.ktui_at import Commit, UnavailableCommitError

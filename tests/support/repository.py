@@ -1,7 +1,5 @@
 """Builds small git repositories."""
 
-from __future__ import annotations
-
 import subprocess
 
 

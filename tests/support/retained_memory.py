@@ -1,7 +1,5 @@
 """Measures the memory that objects retain."""
 
-from __future__ import annotations
-
 import gc
 import sys
 from types import BuiltinFunctionType, FunctionType, ModuleType

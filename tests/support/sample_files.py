@@ -1,7 +1,5 @@
 """The files that operators already have, from `client_files/`. All describe one SASL_PLAINTEXT listener."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

@@ -5,8 +5,6 @@ worker per core. With more workers or clusters, the tests' timeouts would measur
 miss their heartbeats. Each worker collects only its own files, because collecting them all takes up to a minute.
 """
 
-from __future__ import annotations
-
 import os
 import zlib
 from pathlib import Path

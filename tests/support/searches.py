@@ -1,7 +1,5 @@
 """Runs a tail's filter over record batches, without a broker."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

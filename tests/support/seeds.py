@@ -4,8 +4,6 @@ The quick and slow tiers use a fixed seed, so that CI is reproducible. `test-all
 new inputs. `KTUI_TEST_SEED` overrides both.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Generator
 from datetime import UTC, datetime

@@ -5,8 +5,6 @@ a shared cluster starts once. Each must fit in a job of `nightly.yml`, except `s
 `tests/test_shards.py` fails if a file is in no shard or in several.
 """
 
-from __future__ import annotations
-
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final

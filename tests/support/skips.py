@@ -1,7 +1,5 @@
 """Separates cases that do not apply from those that the host cannot run. A release accepts only the former."""
 
-from __future__ import annotations
-
 from typing import Final, NoReturn
 
 import pytest

@@ -1,7 +1,5 @@
 """Pytest plugin that lists the tests of the quick tier that have become slow."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Generator
 from statistics import fmean

@@ -1,7 +1,5 @@
 """Shortens the sweeps within a test, except in `test-all`."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Writes records with librdkafka, reads them with a tail, and compares the two."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Removes fixed costs from the tests that run a Textual app: the lookup of handlers, and frames that nobody reads."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import cache
 from types import CodeType

@@ -5,8 +5,6 @@
 fixture generates.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Generator
 from enum import Enum

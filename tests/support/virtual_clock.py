@@ -8,8 +8,6 @@ Importing this module replaces the functions in `time`. Libraries such as loopti
 whereas ktui and Textual also read `time.monotonic` and `time.time`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Runs a simulation on the virtual clock, without threads and from time zero, so that its durations are exact."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Coroutine

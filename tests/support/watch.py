@@ -1,7 +1,5 @@
 """Polls servers from background threads, and records each response with its time."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Reads ZooKeeper settings from a file, as `--zk-config` does."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 

@@ -6,8 +6,6 @@
 It uses none of ktui's code. Each series is a list of `[time, value]`, with an entry for each change.
 """
 
-from __future__ import annotations
-
 import json
 import lzma
 import os

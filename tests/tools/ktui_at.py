@@ -4,8 +4,6 @@
 This file imports only the standard library, because it runs as a script in the caller's directory.
 """
 
-from __future__ import annotations
-
 import fcntl
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """Print the scores of the throughput rules, and the targets that they miss."""
 
-from __future__ import annotations
-
 import argparse
 from typing import Final
 

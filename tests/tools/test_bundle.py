@@ -1,7 +1,5 @@
 """The bundle's build names missing tools, and installs only what its lock file pins."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The release gate passes only on positive evidence, and only if every failure has a cause."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """ktui.pyz explains the failures that occur before ktui can start."""
 
-from __future__ import annotations
-
 import sys
 import zipapp
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Each style rule reports a violation, and accepts the code that looks most like it."""
 
-from __future__ import annotations
-
 import shutil
 
 import pytest

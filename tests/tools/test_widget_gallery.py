@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from tools.widget_gallery import Gallery

@@ -1,7 +1,5 @@
 """The records and groups of the production-like workload are as untidy as real ones."""
 
-from __future__ import annotations
-
 import json
 from itertools import islice
 from statistics import mean, median

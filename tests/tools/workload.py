@@ -1,7 +1,5 @@
 """Run the production-like workload on a temporary cluster of three brokers with Kafka's default timeouts."""
 
-from __future__ import annotations
-
 import argparse
 import shlex
 import signal

@@ -3,8 +3,6 @@
 Broker 2 is killed after 30 quiet seconds and stays down.
 """
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import Final

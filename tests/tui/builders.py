@@ -1,7 +1,5 @@
 """Builds cluster snapshots for tests of the UI."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import cache

@@ -1,7 +1,5 @@
 """A program that runs the console on a fake cluster. Each SIGUSR1 stops or restarts a broker."""
 
-from __future__ import annotations
-
 import signal
 import sys
 from itertools import cycle

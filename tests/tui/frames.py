@@ -4,8 +4,6 @@ Each screen line starts with `|`. A following line such as `~0+5 bold` gives the
 of each styled run. Colours have their names from the theme.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 

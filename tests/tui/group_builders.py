@@ -1,7 +1,5 @@
 """Builds consumer groups for tests of the UI."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Runs the console without a terminal: tests send keys, read lines of text and advance the clock."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

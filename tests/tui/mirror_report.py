@@ -1,7 +1,5 @@
 """A report of one MirrorMaker flow, with a healthy and an unhealthy topic and group."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.mirror.model import Flow, MirroredTopic, MirrorReport, Readiness, StandbyGroup

@@ -1,7 +1,5 @@
 """Builders of the events from before a console opened."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.events.past.model import EventHistory, PastSource

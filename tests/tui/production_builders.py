@@ -1,7 +1,5 @@
 """Builds the state of the production-like workload without a cluster. Its rates pass through the real store."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cache
 from itertools import islice

@@ -1,7 +1,5 @@
 """Builds rates for tests of the UI."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Mapping
 from dataclasses import dataclass, field

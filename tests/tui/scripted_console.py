@@ -1,7 +1,5 @@
 """A program that runs the console on a fixed cluster state, for tests in a real terminal."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.tui.application.app import KtuiApp

@@ -1,7 +1,5 @@
 """A feed that publishes what a test gives it, and clocks that only the test advances."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from concurrent.futures import Future

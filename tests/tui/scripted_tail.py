@@ -1,7 +1,5 @@
 """A fake tail that shows the records that a test gives it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from concurrent.futures import Future
 from dataclasses import replace
@@ -117,12 +115,10 @@ class Tails:
 
 
 def patch_tails(monkeypatch: pytest.MonkeyPatch) -> Tails:
-    from ktui.adapters.records.reading import start
-    from ktui.adapters.records.search import start as search_start
 
     tails = Tails()
-    monkeypatch.setattr(start, "start_tail", tails.start)
-    monkeypatch.setattr(search_start, "start_search", tails.start)
+    monkeypatch.setattr("ktui.tui.views.records.tail.run.start_tail", tails.start)
+    monkeypatch.setattr("ktui.tui.views.records.tail.run.start_search", tails.start)
     return tails
 
 

@@ -1,7 +1,5 @@
 """Recorded and synthetic cluster states, each with the feed's data and the screens that show it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path

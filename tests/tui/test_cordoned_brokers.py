@@ -1,7 +1,5 @@
 """Every place that shows a broker's state marks a cordoned broker."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.brokers.latency.model import BrokerLatency, LatencySnapshot

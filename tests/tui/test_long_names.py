@@ -1,7 +1,5 @@
 """Long names and blocked groups outside the console's tables."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -3,8 +3,6 @@
 The mock supports no admin request, and sends a surplus byte after each Metadata response.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

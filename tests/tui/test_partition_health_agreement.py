@@ -1,7 +1,5 @@
 """Screens, commands and metrics report the same partition states and totals for the same snapshot."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

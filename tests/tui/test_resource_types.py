@@ -1,7 +1,5 @@
 """The screens and commands of a resource type are defined in its own module, not in the core."""
 
-from __future__ import annotations
-
 import ast
 from functools import cache
 from pathlib import Path

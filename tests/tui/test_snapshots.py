@@ -1,7 +1,5 @@
 """Snapshots of the main screens in every state, at three sizes. `python3 dev.py snapshots` updates them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """After a password change, an open console reports the failure, stops retrying and accepts the new one."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from pathlib import Path

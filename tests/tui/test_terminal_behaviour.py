@@ -1,7 +1,5 @@
 """Rapid resizes, tmux and a lost terminal, tested on a single console to save time."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The number of bytes that the console writes to a real terminal, on a changing fake cluster."""
 
-from __future__ import annotations
-
 import signal
 import sys
 from typing import Final

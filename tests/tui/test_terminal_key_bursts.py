@@ -1,7 +1,5 @@
 """Whole lines of keys in one write, as over a slow link or from a clipboard."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 

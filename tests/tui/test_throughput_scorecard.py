@@ -1,7 +1,5 @@
 """The figure, the sparkline and the mark of every shape of traffic, against their targets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 import pytest

@@ -1,7 +1,5 @@
 """Servers such as Event Hubs return a leader for each partition, but no replicas and no ISR."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.tui.cells.partition_cells import isr_cell

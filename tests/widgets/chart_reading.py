@@ -1,7 +1,5 @@
 """Parses a rendered chart into the time and value of each dot, using only the axis labels."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime

@@ -3,8 +3,6 @@
 `c` counts to 200 at fifty steps per second. `x` counts once more, exits, and prints the input left for the shell.
 """
 
-from __future__ import annotations
-
 import select
 import sys
 import termios

@@ -1,7 +1,5 @@
 """Instrumented table models and single-widget apps for widget tests."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 
 from textual import on

@@ -4,8 +4,6 @@
 argument names.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

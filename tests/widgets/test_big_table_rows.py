@@ -1,7 +1,5 @@
 """A table requests only the rows that it draws, and each of them once."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.widgets.doubles import Names, Numbers, TableApp, shown_lines, shown_rows

@@ -1,7 +1,5 @@
 """The bytes sent to a real terminal when a table is updated."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Assembles the bundle's directory, and packs it with a checksum."""
 
-from __future__ import annotations
-
 import hashlib
 import platform
 import shutil

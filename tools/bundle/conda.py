@@ -1,7 +1,5 @@
 """Pins and installs the bundle's conda-forge packages: a relocatable Python, and the tools that build wheels."""
 
-from __future__ import annotations
-
 import json
 import platform
 import tempfile

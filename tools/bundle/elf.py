@@ -1,7 +1,5 @@
 """Reads which shared libraries and symbol versions the bundle's binaries need."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from pathlib import Path

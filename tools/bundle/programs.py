@@ -1,7 +1,5 @@
 """Finds and runs the programs that build the bundle."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The registry of all console commands, each declared once with its key, title and help text."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

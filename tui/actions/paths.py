@@ -1,16 +1,16 @@
 """Conversion between console locations and URL paths, such as `/groups`, `/groups/reports` and `/why/reports`."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from datetime import UTC, timedelta, timezone, tzinfo
 from typing import Final
 from urllib.parse import parse_qs, quote, unquote, urlencode
+lazy from zoneinfo import ZoneInfo
 
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screens import BY_NAME, BY_WORD, SCREENS
+lazy from ktui.adapters.records.tail_start import parse_start
 
 VARIABLE: Final = "KTUI_PAGE_PATH"
 """The environment variable through which `ktui serve` passes the initial URL path to a visitor's console."""
@@ -36,8 +36,6 @@ def parse_location(path: str) -> Location | None:
 
 def start_error(text: str) -> str | None:
     """Return why a link's `start` is invalid, or None if it is valid."""
-    from ktui.adapters.records.tail_start import parse_start
-
     try:
         parse_start(text, round(time.time() * 1000), UTC)
     except ValueError as error:
@@ -85,8 +83,6 @@ def _query(place: Location) -> str:
 
 def visitor_zone(path: str) -> tzinfo | None:
     """Return the time zone that the page added to its path, or only its offset if this host lacks the zone."""
-    from zoneinfo import ZoneInfo
-
     values = parse_qs(path.partition("?")[2])
     try:
         return ZoneInfo(values["zone"][0])

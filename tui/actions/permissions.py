@@ -4,10 +4,8 @@ The help screen and `docs/reference/permissions.md` are generated from this regi
 the page.
 """
 
-from __future__ import annotations
-
 from functools import cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.tui.actions.required_permissions import (
     CONFIGS_OF_CLUSTER,
@@ -21,6 +19,8 @@ from ktui.tui.actions.required_permissions import (
     RequiredPermission,
 )
 from ktui.tui.actions.resource_types import KINDS
+lazy from ktui.adapters.changes.change import DocumentedChange
+lazy from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 
 __all__ = (
     "CONFIGS_OF_CLUSTER",
@@ -36,9 +36,6 @@ __all__ = (
     "documented_changes",
 )  # fmt: skip
 
-if TYPE_CHECKING:
-    from ktui.adapters.changes.change import DocumentedChange
-
 
 READ_ACCESS: Final = tuple(seen for kind in KINDS for seen in kind.read_access())
 """The read-only data that ktui shows, with the permissions that each item requires."""
@@ -47,8 +44,6 @@ READ_ACCESS: Final = tuple(seen for kind in KINDS for seen in kind.read_access()
 @cache
 def documented_changes() -> tuple[DocumentedChange, ...]:
     """Return the documented uses of every cluster operation, with their required permissions."""
-    from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
-
     return tuple(use for operation in OPERATIONS_BY_NAME.values() for use in operation.documented_changes)
 
 

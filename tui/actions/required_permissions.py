@@ -1,7 +1,5 @@
 """The types that describe which permissions a feature requires and what is shown without them."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.acls.model import ResourceKind

@@ -4,18 +4,14 @@ Each type is declared in its own module. No other code in this package or in the
 name.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.tui.actions.command import Command
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.selection import Resource
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.state_publisher import ClusterState
+lazy from ktui.adapters.live.state_publisher import ClusterState
 
 FILES: Final[tuple[str, ...]] = import_module("ktui.tui.resources").FILES
 KINDS: Final[tuple[ResourceType, ...]] = tuple(

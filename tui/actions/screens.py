@@ -1,7 +1,5 @@
 """The registry of all screens, collected from the resource types."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.tui.actions.resource_types import KINDS

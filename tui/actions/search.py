@@ -1,7 +1,5 @@
 """Command search by word, title, keyword and description, for the palette and the command line."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Iterable
@@ -13,7 +11,7 @@ from typing import Final, NamedTuple
 
 from ktui.tui.actions.commands import COMMANDS, Command
 
-_Phrase = tuple[str, ...]
+type _Phrase = tuple[str, ...]
 
 _FILLERS: Final = frozenset(
     "a all an and are as at be between by can check display do does for from get has how i in into is it list me my "  # noqa: SIM905

@@ -1,16 +1,12 @@
 """The selection that a command applies to: the marked rows, or else the row under the cursor."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import field
-from typing import TYPE_CHECKING, Any, ClassVar, Protocol
+from typing import Any, ClassVar, Protocol
 
 from ktui.frozen import frozen
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.state_publisher import ClusterState
-    from ktui.tui.actions.page_stack import Location
+lazy from ktui.adapters.live.state_publisher import ClusterState
+lazy from ktui.tui.actions.page_stack import Location
 
 
 class Resource:

@@ -1,7 +1,5 @@
 """The main application, which displays the current cluster state and runs commands."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterable
@@ -81,6 +79,10 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import line
+lazy from ktui.tui.application.help import open_help
+lazy from ktui.tui.application.palette import CommandProvider, TopicProvider
+lazy from ktui.tui.demo_hint import demo_hint
+lazy from ktui.tui.dialogs.quitting import QuitDialog
 
 MIN_SIZE: Final = Size(*startup_preview.MIN_TERMINAL_SIZE)
 PRELOAD_DEADLINE_S: Final = 3.0
@@ -93,15 +95,11 @@ TOO_SMALL: Final = (
 
 def _load_command_provider() -> type[Provider]:
     """Import the palette's command provider lazily and return its class."""
-    from ktui.tui.application.palette import CommandProvider
-
     return CommandProvider
 
 
 def _load_topic_provider() -> type[Provider]:
     """Import the palette's topic provider lazily and return its class."""
-    from ktui.tui.application.palette import TopicProvider
-
     return TopicProvider
 
 
@@ -296,8 +294,6 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             if isinstance(screen, Dialog) and isinstance(screen.title_bar, StatusLine):
                 screen.title_bar.show(self._dialog_title())
         if self._demo_hint is not None:
-            from ktui.tui.demo_hint import demo_hint
-
             self._demo_hint.show(demo_hint(self.state, self.page_stack))
         if self._tab is not None:
             self._tab.follow(
@@ -608,7 +604,6 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if not running_work():
             leave()
             return
-        from ktui.tui.dialogs.quitting import QuitDialog
 
         def on_answer(is_confirmed: bool | None) -> None:
             if is_confirmed:
@@ -647,8 +642,6 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def show_help(self) -> None:
         """Open the help page for the current view."""
-        from ktui.tui.application.help import open_help
-
         open_help(self, self.dispatch, self.pages.view, SCREENS[self.page_stack.here.screen].label)
 
     def capture_screen(self) -> None:

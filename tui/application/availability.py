@@ -1,7 +1,5 @@
 """The rules for whether a command can run and why not, shared by keys, the palette and the command line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Final, Protocol
 

@@ -1,7 +1,5 @@
 """Key bindings and palette entries, generated from the command registry."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from textual.app import SystemCommand

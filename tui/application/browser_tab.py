@@ -1,7 +1,5 @@
 """Updates to the browser tab in the web view: cluster health in the title and icon, and the location in the URL."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Final

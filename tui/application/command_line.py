@@ -1,16 +1,18 @@
 """Parsing, validation and completion for the `:` command line."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from itertools import islice
 from typing import Final
+
+lazy from textual.theme import BUILTIN_THEMES
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.frozen import frozen
 from ktui.tui.actions.command import NO_ARGUMENT, CommandError
 from ktui.tui.actions.commands import BY_WORD, Command
 from ktui.tui.actions.resource_types import KINDS
+lazy from ktui.tui.actions.search import Match, find_by_synonym, search
+lazy from ktui.tui.themes.palettes import OWN_THEMES
 
 MAX_COMPLETIONS: Final = 40
 _MAX_SUGGESTIONS: Final = 2
@@ -50,8 +52,6 @@ def _resolve(word: str, argument: str) -> tuple[Command, str]:
 
     Raises CommandError with suggestions if the word is unknown or ambiguous.
     """
-    from ktui.tui.actions.search import find_by_synonym, search
-
     if argument and (command := find_by_synonym(f"{word} {argument}")):
         return command, ""
     if command := BY_WORD.get(word.lower()):
@@ -113,8 +113,6 @@ def completions(
 
 def _complete_word(start: str, offered: list[tuple[str, ...]]) -> list[str]:
     """Return the commands that have a word with this prefix. If there are none, search synonyms and descriptions."""
-    from ktui.tui.actions.search import Match, search
-
     if found := [words[0] for words in offered if any(word.startswith(start) for word in words)]:
         return found
     similar = (result.command.aliases for result in search(start) if result.match >= Match.DESCRIPTION)
@@ -137,9 +135,5 @@ def _completable_words(
 
 def _complete_theme(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     """Return the theme names that start with the prefix."""
-    from textual.theme import BUILTIN_THEMES
-
-    from ktui.tui.themes.palettes import OWN_THEMES
-
     del snapshot
     return (name for name in (*OWN_THEMES, *BUILTIN_THEMES) if name.startswith(start))

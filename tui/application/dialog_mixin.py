@@ -1,9 +1,7 @@
 """Opening change dialogs one at a time, and buffering the keys typed before a dialog appears."""
 
-from __future__ import annotations
-
 from collections.abc import Coroutine
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 from textual import events
 from textual.worker import Worker
@@ -12,9 +10,9 @@ from ktui.tui.actions.command import Command
 from ktui.tui.actions.selection import Selection
 from ktui.tui.application.notifications import NotifyingApp
 from ktui.widgets.output.ordered_keys import OrderedKeysApp
-
-if TYPE_CHECKING:
-    from ktui.tui.dialogs.host import DialogHost
+lazy from ktui.tui.dialogs.host import DialogHost
+lazy from ktui.tui.dialogs.opening import open_change
+lazy from ktui.tui.dialogs.unlock import toggle_lock
 
 
 class DialogMixin(OrderedKeysApp[Any], NotifyingApp):
@@ -29,14 +27,10 @@ class DialogMixin(OrderedKeysApp[Any], NotifyingApp):
 
     def open_change(self, command: Command, chosen: Selection) -> None:
         """Start a worker that opens the dialog for a change to the selection."""
-        from ktui.tui.dialogs.opening import open_change
-
         self.start_dialog_worker(open_change(cast("DialogHost", self), command, chosen), command.name)
 
     def toggle_lock(self) -> None:
         """Start a worker that locks changes or opens the dialog to unlock them."""
-        from ktui.tui.dialogs.unlock import toggle_lock
-
         self.start_dialog_worker(toggle_lock(cast("DialogHost", self)), "lock")
 
     def start_dialog_worker(self, work: Coroutine[Any, Any, None], group: str) -> None:

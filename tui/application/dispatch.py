@@ -1,7 +1,5 @@
 """The dispatcher that maps command names to their actions."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from dataclasses import replace
@@ -39,6 +37,10 @@ from ktui.tui.tty import terminal
 from ktui.tui.tty.unexpected_errors import log_unexpected_error
 from ktui.tui.views.pages import load_view_class
 from ktui.widgets.bars.command_bar import CommandBar
+lazy from ktui.adapters.client.connections.blocking.guard import allow_retry
+lazy from ktui.adapters.client.connections.blocking.policy import OUTAGE_ENDED
+lazy from ktui.tui.application.picker import pick_location
+lazy from ktui.tui.views.problems.chat_text import chat_text
 
 _COPY_AGAIN_S = 5.0
 
@@ -206,8 +208,6 @@ class CommandDispatcher:
             self._host.show_keys()
 
     async def _pick_and_go(self, name: str) -> None:
-        from ktui.tui.application.picker import pick_location
-
         if (place := await pick_location(self._host.pages.view, name)) is not None:
             await self.go(place)
 
@@ -496,9 +496,6 @@ class CommandDispatcher:
 
     def _retry_zookeeper(self) -> None:
         """Allow the requests that the ZooKeeper guard withheld to be sent again, then refresh."""
-        from ktui.adapters.client.connections.blocking.guard import allow_retry
-        from ktui.adapters.client.connections.blocking.policy import OUTAGE_ENDED
-
         state = self._host.state
 
         async def end_outage() -> None:
@@ -525,8 +522,6 @@ class CommandDispatcher:
 
     def _copy_selection(self) -> None:
         """Copy the view's selected text to the clipboard and confirm it."""
-        from ktui.tui.views.problems.chat_text import chat_text
-
         view = self._host.pages.view
         state = self._host.state
         problem = view.clipboard_problem()

@@ -1,7 +1,5 @@
 """The once-per-second timer that updates displayed times, detects a lost terminal and measures event loop lag."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from typing import Final, Protocol

@@ -1,7 +1,5 @@
 """Opens the help page, and runs the action that the user chooses there."""
 
-from __future__ import annotations
-
 import threading
 from inspect import isawaitable
 from typing import Any

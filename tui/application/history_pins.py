@@ -1,7 +1,5 @@
 """Pinning of charted and marked topics, whose partitions retain their rate history while not visible."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ktui.tui.actions.page_stack import Location

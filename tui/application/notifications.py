@@ -1,7 +1,5 @@
 """Console notifications. Confirmations expire on their own, while errors stay until they have been read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Final

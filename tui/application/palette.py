@@ -1,7 +1,5 @@
 """The palette's search providers: commands by name, synonym or description, and topics by part of their name."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Iterator
 from functools import partial
 from itertools import islice

@@ -1,7 +1,5 @@
 """Asks which topic or partition a key is meant for, if the selected row leads to several."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """The pane below the current screen that shows a pinned tail, and the header's note of a tail that is out of sight."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.tui.console.state import ConsoleState

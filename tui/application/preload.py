@@ -3,8 +3,6 @@
 Everything else is imported on first use. Each part takes a few hundredths of a second, and all take 15 MB.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from typing import Final

@@ -1,7 +1,5 @@
 """The schedule for redrawing time-dependent text."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The handlers for the replay commands."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Final

@@ -1,14 +1,13 @@
 """Switching from a live console to a replay of its recording and back. The live feed keeps running throughout."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from ktui.tui.application.app import KtuiApp
-    from ktui.tui.console.recordings import OpenedRecording
-    from ktui.tui.console.settings import ConsoleSettings
+lazy from ktui.adapters.groups.snapshot import NO_INTEREST
+lazy from ktui.adapters.recordings.replay_feed import ReplayFeed
+lazy from ktui.tui.actions.screens import BY_NAME as SCREENS
+lazy from ktui.tui.application.app import KtuiApp
+lazy from ktui.tui.console.recordings import OpenedRecording
+lazy from ktui.tui.console.settings import ConsoleSettings
 
 
 def run_with_replays(app: KtuiApp) -> KtuiApp:
@@ -27,11 +26,6 @@ def run_with_replays(app: KtuiApp) -> KtuiApp:
 
 def _create_replay_app(live: KtuiApp, past: OpenedRecording) -> KtuiApp:
     """Create a read-only replay application for a recording, with the live console's current settings."""
-    from ktui.adapters.groups.snapshot import NO_INTEREST
-    from ktui.adapters.recordings.replay_feed import ReplayFeed
-    from ktui.tui.actions.screens import BY_NAME as SCREENS
-    from ktui.tui.application.app import KtuiApp
-
     state = live.state
     screen = _root_screen(live)
     state.feed.set_group_interest(NO_INTEREST)
@@ -67,8 +61,6 @@ def _recreate_app(exited: KtuiApp) -> KtuiApp:
 
     A Textual application can run only once.
     """
-    from ktui.tui.application.app import KtuiApp
-
     state = exited.state
     app = KtuiApp(state.feed, replace(_current_settings(exited), first_screen=_root_screen(exited)))
     app.state.times = state.times

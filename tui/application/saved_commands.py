@@ -1,7 +1,5 @@
 """Decides which commands the console may remember after it exits."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Saving the screen as SVG and text files in the current directory."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any, Final

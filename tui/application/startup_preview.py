@@ -4,12 +4,10 @@ Importing Textual and the screens takes half of startup, so this module does not
 preview uses the same layout as the console that replaces it.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.state_publisher import ClusterState
@@ -35,9 +33,8 @@ from ktui.widgets.tables.names import TableNames
 from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.escapes import to_ansi
-
-if TYPE_CHECKING:
-    from ktui.tui.console.settings import ConsoleSettings
+lazy from ktui.adapters.changes.lock import WriteLock
+lazy from ktui.tui.console.settings import ConsoleSettings
 
 MIN_TERMINAL_SIZE: Final = (60, 15)
 """The minimum number of columns and lines that the console needs."""
@@ -76,9 +73,6 @@ class StartupPreview:
 
     def recognize_profiles(self, target: ConnectionConfig) -> None:
         """Show the profile that the cluster turns out to belong to, and its safeguards, as the console will."""
-        from ktui.adapters.changes.lock import WriteLock
-        from ktui.tui.console.settings import ConsoleSettings  # Slow, and most targets do not need it.
-
         header = self._header_context
         self._settings = ConsoleSettings(
             header.name, lock=WriteLock(is_locked=header.is_locked), target=target

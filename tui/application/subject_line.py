@@ -1,7 +1,5 @@
 """The line above the key bar that shows the selected object's name in full."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from rich.cells import chop_cells

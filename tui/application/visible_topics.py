@@ -1,7 +1,5 @@
 """Reporting of visible topics and groups to the feed, which polls them more often, or only while visible."""
 
-from __future__ import annotations
-
 from ktui.adapters.groups.snapshot import NO_INTEREST
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.view import View

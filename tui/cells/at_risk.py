@@ -1,7 +1,5 @@
 """Mutes what is only at risk during an outage, so that what is broken stands out."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.cluster.model import ClusterSnapshot

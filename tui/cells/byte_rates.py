@@ -1,7 +1,5 @@
 """Formatting of byte rates as cells and text, with a suffix for estimates."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.formats import format_throughput

@@ -1,7 +1,5 @@
 """Declares each column of a screen's table once, with its layout, cell, help and sort order."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from functools import Placeholder, partial
 from typing import Any, Never, cast

@@ -1,7 +1,5 @@
 """Builds a table from the columns and cells of the main topic, partition or group table."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Ranks consumer groups and presents their states, so that all screens agree with each other and with Problems."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 

@@ -1,7 +1,5 @@
 """Table cells for a consumer group's state, type and member count."""
 
-from __future__ import annotations
-
 from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListing
 from ktui.tui.cells.lag_cells import READING
 from ktui.tui.text.formats import UNKNOWN, number

@@ -1,7 +1,5 @@
 """Table cells for consumer lag, time lag, trend, catch-up time and status."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import ceil, inf
 from typing import Final

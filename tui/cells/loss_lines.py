@@ -1,7 +1,5 @@
 """Lines that summarize the impact of replica failures, one per impact level with its affected topics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final

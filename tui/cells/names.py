@@ -1,7 +1,5 @@
 """Supplies tables with the names that their labels are computed from, and builds cells that list names."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.cluster.topics import TopicMap

@@ -1,7 +1,5 @@
 """Marks the offline partitions of a consumer group, whose end offsets and lag date from before the outage."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
@@ -13,7 +11,7 @@ from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.partition_states import STATE_TEXTS, summary_text
 from ktui.widgets.text.cells import TextRun
 
-Offline = frozenset[TopicPartition]
+type Offline = frozenset[TopicPartition]
 NONE_OFFLINE: Final[Offline] = frozenset()
 OFFLINE_CELL: Final = STATE_TEXTS[State.OFFLINE]
 OFFLINE_SYMBOL: Final = TextRun("✕", OFFLINE_CELL.tone)

@@ -1,7 +1,5 @@
 """Table cells for a partition's leader, replicas, ISR and health."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Detail lines below a table that list partitions with their leader, replicas and impact."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 

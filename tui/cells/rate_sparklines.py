@@ -1,7 +1,5 @@
 """The sparklines of topics, partitions and brokers: their span, their cells and their drawing."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Table cells and columns that show throughput as a number with a sparkline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from itertools import dropwhile

@@ -1,7 +1,5 @@
 """The table column with a broker's response time and its sparkline."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.brokers.latency.model import SLOW_MS, BrokerLatency

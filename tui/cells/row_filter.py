@@ -1,7 +1,5 @@
 """Applies a list filter to any table, by the subjects and the cells of its rows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from typing import Final
 

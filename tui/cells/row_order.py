@@ -1,7 +1,5 @@
 """Sorting and filtering of any table by the contents of its cells."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable, Sequence
 from typing import Any, Final, NamedTuple

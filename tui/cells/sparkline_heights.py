@@ -1,7 +1,5 @@
 """Scales a sparkline by its own usual rate, so that a change shows and chance does not."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Sequence
 from itertools import pairwise

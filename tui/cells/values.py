@@ -4,8 +4,6 @@ A cell whose text is exact needs nothing from this module. Build a cell that rou
 value with one of these functions, or pass `value` to its `TextRun`.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -7,27 +7,25 @@ Commands print through `printing.py`. A command keeps its exit code if the reade
 outcome of a change goes to standard error if standard output is not writable.
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import os
 import sys
+
+lazy from ktui import __version__
+lazy from ktui.tui.cli.root import run
 
 
 def main() -> None:
     """Run `ktui`, and exit the process with one of the documented exit codes."""
     _ensure_standard_streams()
     if sys.argv[1:] in (["--version"], ["-V"]):
-        from ktui import __version__
-
         with contextlib.suppress(OSError):  # the regular code path tries again and reports the error
             sys.stdout.write(f"ktui {__version__}\n")
             sys.stdout.flush()
             return
     # Re-enabled once the command is known. Until then, only imports allocate, and they create no garbage.
     gc.disable()
-    from ktui.tui.cli.root import run
 
     run()
 

@@ -1,12 +1,10 @@
 """What every command that makes changes reports: the profiles of its cluster and, with `--json`, one document."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, redirect_stdout
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ktui.adapters.changes.observer import OBSERVER, failure_of, is_unapplied
 from ktui.adapters.changes.registry import operation_for
@@ -14,9 +12,8 @@ from ktui.adapters.common.errors import NothingToDoError
 from ktui.tui.cli.ending import ON_END
 from ktui.tui.cli.exits import print_note
 from ktui.tui.cli.printing import print_change_result
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+lazy from ktui.adapters.changes.harms import harm_documents
+lazy from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 
 
 class ChangeReport:
@@ -88,15 +85,12 @@ def current_report() -> ChangeReport:
 
 def _effect(plan: ChangePlan, state: str) -> str:
     """Return the outcome's state, or "unknown" if a change that is done may have had no effect."""
-
     return (
         "unknown" if state == "done" and operation_for(plan.change).may_change_nothing(plan.change) else state
     )
 
 
 def _plan_document(plan: ChangePlan) -> dict[str, object]:
-    from ktui.adapters.changes.harms import harm_documents
-
     return {
         "operation": operation_for(plan.change).name,
         "subject": {"kind": plan.subject.kind.value, "names": plan.subject.names},

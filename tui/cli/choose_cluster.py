@@ -1,12 +1,10 @@
 """Prompts for a cluster when none was specified or the user wants to switch."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.client.authentication.server_properties import find_server_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -26,11 +24,12 @@ from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.profiles.connection import parse_optional_tunnel
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
+lazy from ktui.tui.application.notifications import show_interruptions
+lazy from ktui.tui.connect.app import ConnectApp
+lazy from ktui.tui.profiles.profile import Profile
+lazy from ktui.tui.themes.palettes import resolve_appearance
 
-if TYPE_CHECKING:
-    from ktui.tui.profiles.profile import Profile
-
-Options = dict[str, Any]
+type Options = dict[str, Any]
 _SANDBOX: Final = "run a local Kafka cluster"
 _DEMO: Final = "replay a recorded incident"
 _COMMANDS: Final = {"sandbox": ("Start a sandbox", _SANDBOX), "demo": ("Play the demo", _DEMO)}
@@ -55,9 +54,6 @@ def _run_picker(
 ) -> Choice:
     """Run the cluster picker and return the user's choice. Exits the process on quit or crash."""
     terminal.prepare()
-    from ktui.tui.application.notifications import show_interruptions
-    from ktui.tui.connect.app import ConnectApp
-    from ktui.tui.themes.palettes import resolve_appearance
 
     config = read_config()
     via = parse_optional_tunnel(given["via"]) if current is None else None
@@ -134,5 +130,5 @@ def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | 
     raise AssertionError(choice)
 
 
-ClusterPicker = Callable[[ConnectionConfig | None], ConnectionConfig]
+type ClusterPicker = Callable[[ConnectionConfig | None], ConnectionConfig]
 """A function that takes the current cluster, if any, and returns the cluster that the user chose."""

@@ -2,10 +2,8 @@
 terminal.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
@@ -13,13 +11,24 @@ from ktui.tui.cli.exits import report_internal_error
 from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line, target_from_options
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.tty import terminal
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.feed import Feed
-    from ktui.tui.cli.choose_cluster import ClusterPicker
-    from ktui.tui.clusters.app import ClusterListState, NextAction
-    from ktui.tui.clusters.known import KnownClusters
-    from ktui.tui.clusters.watched import WatchedCluster
+lazy from ktui.adapters.live.connect import make_cluster
+lazy from ktui.adapters.live.feed import Feed
+lazy from ktui.tui.application.notifications import show_interruptions
+lazy from ktui.tui.cli.choose_cluster import ClusterPicker, choose_other_target
+lazy from ktui.tui.clusters.app import (
+    ChooseOther,
+    ClusterListState,
+    ClustersApp,
+    EditProfile,
+    NextAction,
+    OpenConsole,
+)
+lazy from ktui.tui.clusters.known import KnownClusters
+lazy from ktui.tui.clusters.watched import WatchedCluster
+lazy from ktui.tui.connect.choices import UseTarget
+lazy from ktui.tui.profiles.editing import edit_profile
+lazy from ktui.tui.text.times import TimeFormatter
+lazy from ktui.tui.themes.palettes import resolve_appearance
 
 _PROFILE_OVERRIDES: Final = (
     *NO_CLUSTER_OPTIONS,
@@ -105,8 +114,6 @@ class ClusterSwitcher:
     def _known_clusters(self, config: Config) -> KnownClusters:
         """Return the known clusters, creating them on first use."""
         if self._known is None:
-            from ktui.tui.clusters.known import KnownClusters
-
             self._known = KnownClusters(config, is_read_only=bool(self._options["read_only"]))
         return self._known
 
@@ -133,11 +140,6 @@ class ClusterSwitcher:
 
     def _run_list_app(self, known: KnownClusters, *, has_way_back: bool, message: str) -> NextAction:
         """Run the cluster list and return the action that the user chose. Exits the process on quit or crash."""
-        from ktui.tui.application.notifications import show_interruptions
-        from ktui.tui.clusters.app import ClusterListState, ClustersApp
-        from ktui.tui.text.times import TimeFormatter
-        from ktui.tui.themes.palettes import resolve_appearance
-
         self._list_position = self._list_position or ClusterListState(
             TimeFormatter(bool(self._options.get("utc")) or known.config.uses_utc)
         )
@@ -157,11 +159,6 @@ class ClusterSwitcher:
         self, action: NextAction, known: KnownClusters, current: ConnectionConfig | None
     ) -> ConnectionConfig | None:
         """Perform an action from the cluster list. Return the cluster to open, or None to show the list again."""
-        from ktui.tui.cli.choose_cluster import choose_other_target
-        from ktui.tui.clusters.app import ChooseOther, EditProfile, OpenConsole
-        from ktui.tui.connect.choices import UseTarget
-        from ktui.tui.profiles.editing import edit_profile
-
         match action:
             case OpenConsole(name=name):
                 return self._cluster_target(known.by_name[name])
@@ -207,8 +204,6 @@ class ClusterSwitcher:
 
     def _load_profile_target(self, name: str) -> ConnectionConfig:
         """Build and validate the target of the named profile. Raises ConfigError if it is invalid."""
-        from ktui.adapters.live.connect import make_cluster
-
         target = target_from_options({**self._effective_options(), **NO_ADDRESS, "profile": name})
         # Fail here on an unusable file, so that the list shows the error instead of exiting.
         make_cluster(target)
@@ -217,8 +212,6 @@ class ClusterSwitcher:
 
 def _read_valid_config() -> Config:
     """Read `config.toml`. Raises ConfigError if the file or its theme is invalid."""
-    from ktui.tui.themes.palettes import resolve_appearance
-
     config = read_config()
     resolve_appearance(config)
     return config

@@ -1,7 +1,5 @@
 """Colours terminal output. Colour is disabled in a pipe, with NO_COLOR, and on a dumb terminal."""
 
-from __future__ import annotations
-
 import os
 import sys
 from typing import Final, TextIO

@@ -1,7 +1,5 @@
 """The `ktui completion` command, shell completion for profile names, and the quoting of names."""
 
-from __future__ import annotations
-
 import os
 import re
 from typing import Final
@@ -12,6 +10,7 @@ from click.shell_completion import CompletionItem, get_completion_class
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.printing import print_lines
+lazy from ktui.tui.profiles.config import read_config
 
 VARIABLE: Final = "_KTUI_COMPLETE"
 SHELLS: Final = ("bash", "zsh", "fish")
@@ -115,8 +114,6 @@ def completion(shell: str) -> None:
 
 def complete_profile(_context: click.Context, _option: click.Parameter, begun: str) -> list[CompletionItem]:
     """Return the profile names that start with `begun`, or an empty list if `config.toml` cannot be read."""
-    from ktui.tui.profiles.config import read_config
-
     try:
         profiles = read_config().profiles
     except ConfigError:

@@ -1,14 +1,13 @@
 """The `--kafka-connect` option, shared by the console and the connector commands."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import click
 
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.common.web_address import parse_web_addresses
+lazy from ktui.tui.cli.guarded_clusters import for_health_check
 
 connect_option: Final = click.option(
     "--kafka-connect",
@@ -26,8 +25,6 @@ def with_connect(target: ConnectionConfig, typed: str | None) -> ConnectionConfi
     """
     if not typed:
         return target
-    from ktui.adapters.common.web_address import parse_web_addresses
-    from ktui.tui.cli.guarded_clusters import for_health_check
 
     parsed = parse_web_addresses((typed,), "--kafka-connect: expected a URL such as http://connect:8083")
     known = {address.url: address for address in target.connect}

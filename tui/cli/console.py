@@ -1,10 +1,8 @@
 """Starts the interactive console: runs the checks before the first frame, runs the application and exits."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final, NoReturn
+from typing import Any, Final, NoReturn
 
 from ktui.adapters.client.connections.cluster_options import options_with_zookeeper
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -23,15 +21,18 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import detect_charset
 from ktui.tui.tty.splash import first_frame
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.lock import WriteLock
-    from ktui.adapters.live.feed import Feed
-    from ktui.tui.application.app import KtuiApp
-    from ktui.tui.cli.choose_cluster import ClusterPicker
-    from ktui.tui.console.settings import ConsoleSettings
-    from ktui.tui.tty.base_app import BaseApp
-    from ktui.tui.tty.terminal import Stoppable
+lazy from ktui.adapters.changes.lock import WriteLock
+lazy from ktui.adapters.dlq.visitor_masks import VisitorMasks
+lazy from ktui.adapters.live.feed import Feed
+lazy from ktui.adapters.records.decoding.schemas import validate_registry_url
+lazy from ktui.tui.actions import paths
+lazy from ktui.tui.application.app import KtuiApp
+lazy from ktui.tui.cli.choose_cluster import ClusterPicker, choose_target
+lazy from ktui.tui.console.settings import ConsoleSettings
+lazy from ktui.tui.profiles.safeguards import with_guarded_profiles
+lazy from ktui.tui.themes.palettes import resolve_appearance
+lazy from ktui.tui.tty.base_app import BaseApp
+lazy from ktui.tui.tty.terminal import Stoppable
 
 _NOTE_TIMEOUT_S: Final = 20.0
 
@@ -43,8 +44,6 @@ def console(given: dict[str, Any]) -> int:
 
     def ask(current: ConnectionConfig | None) -> ConnectionConfig:
         """Show the cluster picker and return the chosen target."""
-        from ktui.tui.cli.choose_cluster import choose_target
-
         return choose_target(connection, current=current)
 
     switcher = None if terminal.is_served() else ClusterSwitcher({**given, **connection}, ask)
@@ -54,12 +53,8 @@ def console(given: dict[str, Any]) -> int:
         print_missing_address_note(target)
         target = ask(None) if switcher is None else switcher.choose_first()
     if terminal.is_served():
-        from ktui.adapters.dlq.visitor_masks import VisitorMasks
-
         target = replace(target, visitor_masks=VisitorMasks)
     if given.get("schema_registry"):
-        from ktui.adapters.records.decoding.schemas import validate_registry_url
-
         target = replace(target, schema_registry=validate_registry_url(given["schema_registry"]))
     return run_console(
         with_metrics(with_connect(target, given.get("connect")), given.get("broker_metrics")),
@@ -163,7 +158,6 @@ def _with_profiles(target: ConnectionConfig, config: Config) -> ConnectionConfig
     """Add the profiles whose cluster the target may turn out to be."""
     if not config.profiles:
         return target
-    from ktui.tui.profiles.safeguards import with_guarded_profiles
 
     return with_guarded_profiles(target, config.profiles)
 
@@ -176,8 +170,6 @@ def _show_connection_notes(app: BaseApp[None], target: ConnectionConfig) -> None
 
 def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topics: bool) -> Feed:
     """Start a feed that polls the cluster while the console loads, and draw its first results immediately."""
-    from ktui.adapters.live.feed import Feed
-
     feed = Feed(target)
     with feed.metadata_first():
         from ktui.tui.application.startup_preview import create_startup_preview
@@ -194,19 +186,12 @@ def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topi
 
 def _create_app(feed: Feed, settings: ConsoleSettings) -> KtuiApp:
     """Create the application, in the browser's time zone if it is for a web visitor."""
-    from ktui.tui.actions import paths
-    from ktui.tui.application.app import KtuiApp  # Slow, so it waits until validation has passed.
-
     zone = paths.visitor_zone(os.environ.get(paths.VARIABLE, "")) if terminal.is_served() else None
     return KtuiApp(feed, settings.for_cluster(feed.cluster_state.snapshot.cluster_id), zone=zone)
 
 
 def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: WriteLock) -> ConsoleSettings:
     """Build the console settings that come from the target and the config, regardless of the first screen."""
-    from ktui.tui.actions import paths
-    from ktui.tui.console.settings import ConsoleSettings
-    from ktui.tui.themes.palettes import resolve_appearance
-
     return ConsoleSettings(
         name=name,
         environment=target.environment,

@@ -1,13 +1,15 @@
 """The `--csv` option of the list commands, which prints the exact values of their columns."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import wraps
 from typing import Any
 
 import click
+
+lazy from ktui.tui.cli.printing import print_lines
+lazy from ktui.tui.exports.csv_table import csv_lines
+lazy from ktui.tui.text.sanitise import safe
 
 
 def csv_option[R](command: Callable[..., R]) -> Callable[..., R]:
@@ -33,9 +35,5 @@ def print_csv(header: Sequence[str], rows: Iterable[Iterable[object]]) -> None:
 
     Control characters are escaped only on a terminal, so that files and pipes get the exact values.
     """
-    from ktui.tui.cli.printing import print_lines
-    from ktui.tui.exports.csv_table import csv_lines
-    from ktui.tui.text.sanitise import safe
-
     lines = csv_lines(header, rows)
     print_lines(map(safe, lines) if sys.stdout.isatty() else lines)

@@ -1,7 +1,5 @@
 """Lets a command print last, however it ends. `run_command` exits the process without unwinding the stack."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextvars import ContextVar
 

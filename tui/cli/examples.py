@@ -1,7 +1,5 @@
 """The examples in the help pages and the man page. A test parses each of them with the real parser."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Turns errors and signals into a message and an exit code."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os
@@ -10,6 +8,7 @@ import sys
 from collections.abc import Awaitable, Callable, Coroutine
 from enum import IntEnum
 from typing import Any, Final, NoReturn
+lazy import asyncio
 
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -27,6 +26,10 @@ from ktui.adapters.live.advice import with_advice
 from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.installation import REPLACED_MESSAGE, was_replaced
+lazy from ktui.adapters.live.metadata_notes import MetadataNotes, collecting
+lazy from ktui.tui.cli.ending import ON_END
+lazy from ktui.tui.cli.missing_names import suggestion_for
+lazy from ktui.tui.tty.crash import report_crash
 
 _SIGNAL_EXIT_BASE: Final = 128
 
@@ -76,11 +79,6 @@ def exit_code_for(error: BaseException) -> int:
 
 def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn:
     """Run a command's coroutine, report any error and exit the process, without waiting for blocked threads."""
-    import asyncio
-
-    from ktui.adapters.live.metadata_notes import MetadataNotes, collecting
-    from ktui.tui.cli.ending import ON_END
-
     notes = MetadataNotes()
     failure: Exception | None = None
     try:
@@ -116,12 +114,9 @@ def _print_interruptions() -> None:
 
 def _with_suggestion(error: AdapterError) -> str:
     """Return the error's message, with similar names if it is about a topic or group that does not exist."""
-    import asyncio
-
     message = with_advice(error)
     if not isinstance(error, RequestError):
         return message
-    from ktui.tui.cli.missing_names import suggestion_for
 
     async def append_suggestion() -> None:
         nonlocal message
@@ -145,7 +140,6 @@ def report_internal_error(error: Exception) -> ExitCode:
     if was_replaced():
         print_error(REPLACED_MESSAGE)
         return ExitCode.NO_CONNECTION
-    from ktui.tui.tty.crash import report_crash
 
     print_error(report_crash(error))
     return ExitCode.NO_CONNECTION
@@ -184,8 +178,6 @@ def exit_process(code: int) -> NoReturn:
 
 async def _run_until_signal(work: Callable[[], Awaitable[int | None]]) -> int | None:
     """Await `work`. On SIGINT, SIGTERM or SIGHUP, cancel it and raise `SignalError`."""
-    import asyncio
-
     loop = asyncio.get_running_loop()
     task = asyncio.ensure_future(work())
     received: list[int] = []

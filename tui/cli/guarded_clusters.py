@@ -1,10 +1,8 @@
 """Gives a command that changes a cluster or reads its records the safeguards of that cluster's profiles."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
@@ -12,9 +10,9 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.guarded_profiles import with_masks
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.profiles.location import default_config_path
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.broker_lookup import BrokerLookup
+lazy from ktui.adapters.live.broker_lookup import BrokerLookup
+lazy from ktui.tui.profiles.config import read_config
+lazy from ktui.tui.profiles.safeguards import with_guarded_profiles
 
 _EVERY_TOPIC: Final = "*"
 
@@ -23,8 +21,6 @@ def with_known_profiles(target: ConnectionConfig, registry: str | None = None) -
     """Return the target with the profiles to recognize. Raises ConfigError if the config file is invalid."""
     if not os.path.lexists(default_config_path()):
         return target
-    from ktui.tui.profiles.config import read_config
-    from ktui.tui.profiles.safeguards import with_guarded_profiles
 
     try:
         profiles = read_config().profiles

@@ -1,7 +1,5 @@
 """The `ktui help` command."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import click

@@ -1,7 +1,5 @@
 """The base classes of all commands, which lay out help pages, resolve aliases and report unknown commands."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterable, Mapping
@@ -12,6 +10,12 @@ import click
 from ktui.tui.cli.context_keys import COMPLETION_HOOK, FORWARDED_ARG_COUNT
 from ktui.tui.cli.exits import print_note, write_error
 from ktui.tui.cli.option_values import given_values
+lazy from ktui.tui.cli.examples import example_lines
+lazy from ktui.tui.cli.guesses.errors import extra_arguments_error
+lazy from ktui.tui.cli.kafka_flags import translate_kafka_flags
+lazy from ktui.tui.cli.option_help import help_record
+lazy from ktui.tui.cli.suggestions import unknown_command_message
+lazy from ktui.tui.cli.topic_arguments import check_topic_arguments
 
 CONNECTION_FLAGS: Final = (
     "--bootstrap-server", "--command-config", "--server-config", "--profile", "--via", "--bootstrap-controller",
@@ -62,16 +66,12 @@ class CliCommand(click.Command):
         rest = super().parse_args(ctx, self.native_args(ctx, args))
         if not ctx.resilient_parsing:
             if rest and not takes_extra:
-                from ktui.tui.cli.guesses.errors import extra_arguments_error
-
                 raise extra_arguments_error(ctx, command_path(ctx), rest)
             self._check_repeats(ctx, typed)
             self._check_words(ctx, words)
             if any(
                 "TOPIC" in (param.metavar or "") and ctx.params.get(param.name or "") for param in self.params
             ):
-                from ktui.tui.cli.topic_arguments import check_topic_arguments
-
                 check_topic_arguments(ctx, command_path(ctx))
         return rest
 
@@ -94,13 +94,10 @@ class CliCommand(click.Command):
         known = {flag for param in self.get_params(ctx) for flag in (*param.opts, *param.secondary_opts)}
         if all(match[0] in known for word in args if (match := _FLAG.match(word))):
             return args
-        from ktui.tui.cli.kafka_flags import translate_kafka_flags
 
         return translate_kafka_flags(ctx, command_path(ctx), args)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        from ktui.tui.cli.option_help import help_record
-
         options = [param for param in self.get_params(ctx) if isinstance(param, click.Option)]
         by_flag = {flag: option for option in options for flag in option.opts}
         shown = {flag for flags in self.sections.values() for flag in flags}
@@ -116,8 +113,6 @@ class CliCommand(click.Command):
             formatter.write(f"\nRun 'ktui help connection' for {kinds} options.\n")
 
     def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        from ktui.tui.cli.examples import example_lines
-
         with formatter.section("Examples"):
             # Not wrapped, so that each example can be copied.
             for line in example_lines(command_path(ctx)):
@@ -149,8 +144,6 @@ class CommandGroup(CliCommand, click.Group):
     ) -> tuple[str | None, click.Command | None, list[str]]:
         name = args[0]
         if not ctx.resilient_parsing and not name.startswith("-") and self.get_command(ctx, name) is None:
-            from ktui.tui.cli.suggestions import unknown_command_message
-
             names = {**{known: known for known in self.list_commands(ctx)}, **self.aliases}
             raise click.UsageError(unknown_command_message(name, names, ctx.command_path), ctx)
         return super().resolve_command(ctx, args)

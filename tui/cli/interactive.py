@@ -1,7 +1,5 @@
 """Tells a person at a terminal from a script."""
 
-from __future__ import annotations
-
 import sys
 
 

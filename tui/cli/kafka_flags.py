@@ -4,8 +4,6 @@ A flag is translated only if the command has no option of that name, and never i
 safeguard. This module is imported only when a command sees a flag that is not its own.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from functools import partial

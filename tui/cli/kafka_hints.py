@@ -1,7 +1,5 @@
 """Names ktui's equivalent for the flags of other tools that cannot be translated one to one."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

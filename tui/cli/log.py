@@ -1,7 +1,5 @@
 """Sets up ktui's own log, which goes to a file rather than the terminal and never contains secrets."""
 
-from __future__ import annotations
-
 import logging
 import logging.handlers
 import os

@@ -1,7 +1,5 @@
 """The logging options that all commands share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,16 +1,13 @@
 """The `--broker-metrics` option, shared by the console and `ktui broker why`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import click
 
 from ktui.adapters.common.errors import ConfigError
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.common.metrics_urls import check_template, parse_broker_urls
 
 metrics_option: Final = click.option(
     "--broker-metrics",
@@ -24,7 +21,6 @@ def with_metrics(target: ConnectionConfig, text: str | None) -> ConnectionConfig
     """Return the target with the option's URLs in place of the profile's. Raises ConfigError if one is invalid."""
     if not text:
         return target
-    from ktui.adapters.common.metrics_urls import check_template, parse_broker_urls
 
     text = text.strip()
     try:

@@ -1,7 +1,5 @@
 """Suggests existing topics and consumer groups when a command finds that a name does not exist."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Collection, Iterator
@@ -19,6 +17,10 @@ from ktui.adapters.common.topic_patterns import is_pattern
 from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.suggestions import did_you_mean, similar_names
 from ktui.tui.text.sanitise import safe
+lazy from ktui.adapters.client.client import KafkaClient
+lazy from ktui.adapters.groups.prefetch import directory_of
+lazy from ktui.adapters.live.oneshot import open_cluster
+lazy from ktui.adapters.polling.scope import ALL_TOPICS, BROKERS
 
 LOOKUP_TIMEOUT_S: Final = 3.0
 """The maximum time by which looking up a suggestion may delay the exit."""
@@ -88,15 +90,10 @@ def _mentions_name(message: str, name: str) -> bool:
 
 async def _fetch_existing_names(target: ConnectionConfig, placeholder: str) -> Collection[str]:
     """Fetch the names of all topics or groups that the principal may describe."""
-    from ktui.adapters.live.oneshot import open_cluster
-    from ktui.adapters.polling.scope import ALL_TOPICS, BROKERS
-
     async with open_cluster(target, scope=ALL_TOPICS if placeholder == _TOPIC else BROKERS) as cluster:
         snapshot = await cluster.connected(with_names=placeholder == _TOPIC)
         if placeholder == _TOPIC:
             return {topic.name for topic in snapshot.topics}
-        from ktui.adapters.client.client import KafkaClient
-        from ktui.adapters.groups.prefetch import directory_of
 
         client = KafkaClient(cluster.pool, timeout_s=LOOKUP_TIMEOUT_S)
         return (await directory_of(client, snapshot).list_unverified()).groups

@@ -1,7 +1,5 @@
 """Puts the limits of numeric options in words, where click writes `0.1<=x<=3600`."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

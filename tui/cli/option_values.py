@@ -1,13 +1,12 @@
 """Finds every value that a command line gives to an option of which click keeps only the last."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from copy import copy
 
 import click
 
 from ktui.tui.cli.context_keys import ROOT_ARGUMENTS
+lazy from ktui.adapters.common.text_files import STANDARD_INPUT
 
 
 def given_values(
@@ -44,6 +43,4 @@ def _collect(ctx: click.Context, args: list[str]) -> tuple[dict[click.Option, se
 
 def input_file(_: click.Context, __: click.Parameter, name: str | None) -> str | None:
     """Return the path of a file to read, where `-` is standard input. This is a parameter's callback."""
-    from ktui.adapters.common.text_files import STANDARD_INPUT
-
     return STANDARD_INPUT if name == "-" else name

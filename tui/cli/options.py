@@ -1,14 +1,14 @@
 """The connection options shared by the console and by every command that connects to a cluster."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from functools import reduce, wraps
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
+lazy from dataclasses import replace
 
 import click
 from click.core import ParameterSource
+lazy from click.shell_completion import CompletionItem
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.connect_option import connect_option
@@ -16,19 +16,22 @@ from ktui.tui.cli.context_keys import CHANGE_JSON, DRY_RUN, TARGET
 from ktui.tui.cli.log_options import LOG_OPTIONS
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.tty.charset import ASCII_VARIABLE
-
-if TYPE_CHECKING:
-    from click.shell_completion import CompletionItem
-
-    from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.client.connections.cluster_options import cluster_options
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.common.suggestions import naming_cluster
+lazy from ktui.tui.cli.change_report import current_report, reporting_changes
+lazy from ktui.tui.cli.completion import complete_profile
+lazy from ktui.tui.cli.connection_notes import print_connection_notes
+lazy from ktui.tui.cli.guarded_clusters import with_known_profiles
+lazy from ktui.tui.cli.guesses.errors import check_short_option
+lazy from ktui.tui.cli.log import start_log
+lazy from ktui.tui.cli.target import target_from_options, with_file_addresses
 
 
 def complete_profile_lazily(
     context: click.Context, option: click.Parameter, begun: str
 ) -> list[CompletionItem]:
     """Complete a profile name, importing the completion module only when it is needed."""
-    from ktui.tui.cli.completion import complete_profile
-
     return complete_profile(context, option, begun)
 
 
@@ -197,9 +200,6 @@ def connection_options[R](command: Callable[..., R]) -> Callable[..., R]:
     @wraps(command)
     def with_target(**given: Any) -> R:
         """Build the target from the options, authenticate to its tunnel if it has one, and call the command."""
-        from ktui.adapters.client.connections.cluster_options import cluster_options
-        from ktui.adapters.common.suggestions import naming_cluster
-
         context = click.get_current_context()
         _reject_other_meanings(context)
         root_options: dict[str, Any] = context.find_root().obj or {}
@@ -210,8 +210,6 @@ def connection_options[R](command: Callable[..., R]) -> Callable[..., R]:
         is_dry_run = _pop_dry_run(context, given)
         target = pop_target(given)
         if is_dry_run:
-            from dataclasses import replace
-
             target = replace(target, is_dry_run=True)
         context.meta[TARGET] = target
         if target.via is not None:
@@ -228,16 +226,11 @@ def _reject_other_meanings(context: click.Context) -> None:
         value = context.params.get(name) or ""
         is_typed = context.get_parameter_source(name) is ParameterSource.COMMANDLINE
         if is_typed and (value.isdecimal() or "=" in value):
-            from ktui.tui.cli.guesses.errors import check_short_option
-
             check_short_option(context, flag, value)
 
 
 def _run_change[R](command: Callable[..., R], target: ConnectionConfig, given: dict[str, Any]) -> R:
     """Call a command that can make changes, with the profiles that may guard its cluster."""
-    from ktui.tui.cli.change_report import current_report, reporting_changes
-    from ktui.tui.cli.guarded_clusters import with_known_profiles
-
     with reporting_changes():
         if given.pop(CHANGE_JSON, False):
             if given.get("exports"):
@@ -280,10 +273,6 @@ def prepare_target(taken: dict[str, Any]) -> ConnectionConfig:
     """Start the log, then validate the connection options and build the target. Raises ConfigError if they are
     invalid.
     """
-    from ktui.tui.cli.connection_notes import print_connection_notes
-    from ktui.tui.cli.log import start_log
-    from ktui.tui.cli.target import target_from_options
-
     start_log(taken["log_file"], taken["log_level"])
     if taken["read_only"] and taken["allow_writes"]:
         raise ConfigError("--read-only and --allow-writes cannot be used together")
@@ -303,8 +292,6 @@ def require_address(target: ConnectionConfig) -> ConnectionConfig:
     if has_address(target):
         return target
     if target.command_config:
-        from ktui.tui.cli.target import with_file_addresses
-
         return with_file_addresses(target)
     raise ConfigError(
         "no cluster specified. Use -b HOST:PORT for brokers, -z HOST:PORT for ZooKeeper, or -p NAME "

@@ -1,7 +1,5 @@
 """Standard output for streaming commands. A slow reader blocks nothing else, and a closed pipe ends the command."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import select

@@ -1,10 +1,11 @@
 """Click parameter types for durations, sizes and replay speeds, given as a plain number or with a unit."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click
+
+lazy from ktui.adapters.common.parsing.durations import parse_duration_ms
+lazy from ktui.adapters.common.parsing.sizes import parse_size_bytes
 
 
 class Seconds(click.FloatRange):
@@ -14,8 +15,6 @@ class Seconds(click.FloatRange):
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
         if _has_unit(value):
-            from ktui.adapters.common.parsing.durations import parse_duration_ms
-
             try:
                 value = parse_duration_ms(value) / 1000
             except ValueError as error:
@@ -32,8 +31,6 @@ class Bytes(click.IntRange):
     name = "size"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
-        from ktui.adapters.common.parsing.sizes import parse_size_bytes
-
         if _has_unit(value):
             try:
                 value = parse_size_bytes(value)

@@ -1,7 +1,5 @@
 """Prints lines and JSON to standard output, and read failures to standard error."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import signal

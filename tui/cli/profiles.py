@@ -1,16 +1,17 @@
 """The `ktui profile` command, which reads only `config.toml`: no secret, client properties or cluster."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.help_pages import CommandGroup
-
-if TYPE_CHECKING:
-    from ktui.tui.profiles.profile import Profile
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.tui.cli.reports.printer import print_report
+lazy from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
+lazy from ktui.tui.profiles.config import read_config
+lazy from ktui.tui.profiles.profile import Profile
+lazy from ktui.tui.text.sanitise import safe
 
 
 @click.group(cls=CommandGroup)
@@ -27,11 +28,6 @@ def list_profiles(*, as_json: bool, as_csv: bool) -> None:
     Connects to nothing, and reads no secrets. To check the clusters, run 'ktui status --all-profiles'. To select a
     profile, use -p NAME or set KTUI_PROFILE.
     """
-    from ktui.tui.cli.reports.printer import print_report
-    from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
-    from ktui.tui.profiles.config import read_config
-    from ktui.tui.text.sanitise import safe
-
     config = read_config()
     selected = (click.get_current_context().find_root().obj or {}).get("profile")
     report: Report[dict[str, Any]] = Report(
@@ -53,8 +49,6 @@ def list_profiles(*, as_json: bool, as_csv: bool) -> None:
 
 def _document(profile: Profile, selected: str | None) -> dict[str, Any]:
     """Return the settings that cannot hold a secret, as a tunnel's command or a URL can."""
-    from ktui.adapters.client.connections.config import ConnectionConfig
-
     is_locked = ConnectionConfig(
         environment=profile.environment, allows_writes=profile.allows_writes
     ).is_locked

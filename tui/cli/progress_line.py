@@ -1,7 +1,5 @@
 """A line of progress on standard error that updates in place."""
 
-from __future__ import annotations
-
 import shutil
 
 from ktui.tui.cli.exits import write_error

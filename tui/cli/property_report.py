@@ -1,7 +1,5 @@
 """Formats the uses of client properties: one note about those that are ignored, and all of them for `ktui doctor`."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from pathlib import Path
@@ -17,6 +15,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import is_read_once
 from ktui.tui.cli.help_pages import command_path
 from ktui.tui.text.sanitise import safe
+lazy from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
 
 _MAX_UNKNOWN_NAMES: Final = 5
 _ACTIVITIES: Final = {
@@ -76,8 +75,6 @@ def _sources(target: ConnectionConfig) -> dict[str, tuple[PropertyUse, ...]]:
         and (path := target.zk_config or target.server_config)
         and not is_read_once(Path(path))
     ):
-        from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
-
         with contextlib.suppress(ConfigError):
             if (tls := load_target_zk_config(target).tls) and tls.restrictions:
                 sources[path] = (*sources.get(path, ()), *_unenforced(tls.restrictions, "zookeeper."))

@@ -1,7 +1,5 @@
 """Rejects a single-valued option that was given twice, where click would silently keep the last value."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any, Final
 

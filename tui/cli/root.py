@@ -1,7 +1,5 @@
 """The root `ktui` command, which imports each subcommand on demand."""
 
-from __future__ import annotations
-
 import gc
 import importlib
 import os
@@ -22,6 +20,10 @@ from ktui.tui.cli.help_pages import CommandGroup, command_path, write_section
 from ktui.tui.cli.metrics_option import metrics_option
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
 from ktui.tui.cli.screens import SCREENS, SYNONYMS
+lazy from ktui.tui.cli.completing.values import add_completions
+lazy from ktui.tui.cli.console import console
+lazy from ktui.tui.cli.guesses.commands import interpret
+lazy from ktui.tui.cli.guesses.errors import explain
 
 _CONSOLE_OPTIONS: Final = (
     click.option(
@@ -127,8 +129,6 @@ class LazyGroup(CommandGroup):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         if ctx.resilient_parsing:
-            from ktui.tui.cli.completing.values import add_completions
-
             ctx.meta[COMPLETION_HOOK] = add_completions
         ctx.meta[ROOT_ARGUMENTS] = self.native_args(ctx, list(args))
         return super().parse_args(ctx, args)
@@ -144,8 +144,6 @@ class LazyGroup(CommandGroup):
         if args[0] in _ONE_SHOT:
             collect_rarely()
         if not self._names_command(ctx, args):
-            from ktui.tui.cli.guesses.commands import interpret
-
             try:
                 args = interpret(ctx, args)
             except click.UsageError:
@@ -198,7 +196,6 @@ def _create_root_callback() -> Callable[..., int | None]:
         if context.invoked_subcommand is not None:
             context.obj = given
             return None
-        from ktui.tui.cli.console import console
 
         return console(given)
 
@@ -304,8 +301,6 @@ def run() -> None:
 
 def _format_click_error(error: click.ClickException) -> str:
     """Format a click error on one line, with pointers to what works and to the help."""
-    from ktui.tui.cli.guesses.errors import explain
-
     context = getattr(error, "ctx", None)
     hint = f" (see {context.command_path} --help)" if context is not None else ""
     return " ".join(explain(error, command_path(context) if context else "").split()) + hint

@@ -1,22 +1,18 @@
 """Keeps the topic and group names that commands and consoles have read, so that completion need not connect."""
 
-from __future__ import annotations
-
 from binascii import crc32
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 
 from ktui.adapters.common.state_directory import (
     default_state_directory,
     make_private_directory,
     write_private,
 )
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.config import ConnectionConfig
-    from ktui.adapters.cluster.model import ClusterSnapshot
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.cluster.model import ClusterSnapshot
 
 Kind = Literal["topics", "groups"]
 MAX_FILES: Final = 200

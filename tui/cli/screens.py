@@ -4,8 +4,6 @@ Every command builds this option, so the names are listed here instead of being 
 (`tui/actions/screens.py`). A test keeps the two in step.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 SCREENS: Final = (

@@ -1,9 +1,6 @@
 """Applies the names and patterns of a read command, and reports those that select nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Sequence
-from typing import TYPE_CHECKING
 
 from ktui.adapters.common.name_selection import (
     SelectedNames,
@@ -12,10 +9,9 @@ from ktui.adapters.common.name_selection import (
 )
 from ktui.adapters.common.topic_patterns import is_pattern
 from ktui.tui.cli.exits import ExitCode, print_error
-
-if TYPE_CHECKING:
-    from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.adapters.cluster.topics import Topic
+lazy from ktui.adapters.cluster.model import ClusterSnapshot
+lazy from ktui.adapters.cluster.topics import Topic
+lazy from ktui.tui.cli.missing_names import missing_messages
 
 
 def select_topics(snapshot: ClusterSnapshot, words: Sequence[str]) -> tuple[list[Topic], list[str]]:
@@ -42,7 +38,6 @@ def unmatched_errors(noun: str, unmatched: Collection[str], known: Collection[st
     """Return an error for each word that selects no `Topic` or `Group`, with suggestions from the known names."""
     if not unmatched:
         return []
-    from ktui.tui.cli.missing_names import missing_messages
 
     return list(missing_messages(noun, unmatched, known))
 

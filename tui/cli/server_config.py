@@ -1,7 +1,5 @@
 """Applies `--server-config`: the addresses and credentials in a broker's own `server.properties`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

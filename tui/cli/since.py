@@ -1,18 +1,15 @@
 """The value of `--since` in commands that read up to the present."""
 
-from __future__ import annotations
-
 from datetime import UTC
 
 import click
 
+lazy from ktui.adapters.common.parsing.timestamps import parse_timestamp_ms
+lazy from ktui.tui.text.sanitise import safe
+
 
 def parse_since(text: str, now_ms: int) -> int:
     """Return the start of the period in ms. Raises UsageError."""
-    # Imported lazily: the help needs only the option.
-    from ktui.adapters.common.parsing.timestamps import parse_timestamp_ms
-    from ktui.tui.text.sanitise import safe
-
     try:
         since_ms = parse_timestamp_ms(text, now_ms, UTC)
     except ValueError as error:

@@ -1,7 +1,5 @@
 """Suggestions for mistyped commands, options and names. Imported only after an error."""
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterable, Mapping
 from difflib import get_close_matches

@@ -1,10 +1,8 @@
 """Builds a `ConnectionConfig` from the connection options and the profile that they select."""
 
-from __future__ import annotations
-
 import contextlib
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import click
 from click.core import ParameterSource
@@ -13,10 +11,12 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.profiles.connection import parse_optional_tunnel, profile_connection_config
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.tunnels.tunnel import Tunnel
-    from ktui.tui.profiles.profile import Profile
+lazy from ktui.adapters.client.authentication.client_file import ClientFile
+lazy from ktui.adapters.client.tunnels.tunnel import Tunnel
+lazy from ktui.tui.cli.server_config import with_server_config
+lazy from ktui.tui.profiles.config import read_config
+lazy from ktui.tui.profiles.profile import Profile
+lazy from ktui.tui.profiles.safeguards import is_at_own_address
 
 ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper", "server_config")
 NO_ADDRESS: Final = dict.fromkeys((*ADDRESSES, "command_config", "controller_command_config", "zk_config"))
@@ -54,7 +54,6 @@ def with_file_addresses(target: ConnectionConfig) -> ConnectionConfig:
     """Take the brokers from the client properties if nothing else names them. Raises ConfigError."""
     if target.bootstrap_servers or target.zookeeper or not target.command_config:
         return target
-    from ktui.adapters.client.authentication.client_file import ClientFile
 
     return replace(target, bootstrap_servers=ClientFile(target.command_config).bootstrap_servers())
 
@@ -64,8 +63,6 @@ def _target_with_server_config(profile: Profile | None, given: dict[str, Any]) -
 
     A profile adds its guards and masks, but only the command line can send the broker's credentials elsewhere.
     """
-    from ktui.tui.cli.server_config import with_server_config
-
     options = {**given, "server_config": None}
     if profile is None:
         return with_server_config(_target_without_profile(options), given["server_config"])
@@ -78,8 +75,6 @@ def _target_with_server_config(profile: Profile | None, given: dict[str, Any]) -
 
 
 def _load_profile(name: str) -> Profile:
-    from ktui.tui.profiles.config import read_config
-
     return read_config().profile(name)
 
 
@@ -178,7 +173,6 @@ def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionC
     )
     if addresses is profile and overrides.via is None and (profile.bootstrap_servers or profile.zookeeper):
         return target
-    from ktui.tui.profiles.safeguards import is_at_own_address
 
     return target if is_at_own_address(target, profile) else replace(target, remember_cluster=None)
 

@@ -1,7 +1,5 @@
 """Formats rows as aligned columns for standard output."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from ktui.tui.cli.colour import colourise

@@ -1,7 +1,5 @@
 """Refuses a topic argument that no topic can have, before a command reports it as merely missing."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

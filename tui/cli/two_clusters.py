@@ -1,10 +1,9 @@
 """The `--source` and `--target` options of the commands that read two clusters."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
+lazy from contextlib import AsyncExitStack
 
 import click
 
@@ -13,11 +12,11 @@ from ktui.adapters.common.errors import AdapterError, ConfigError, WrongClusterE
 from ktui.adapters.live.advice import with_advice
 from ktui.tui.cli.options import complete_profile_lazily, has_address, validate_profile_name, with_options
 from ktui.tui.cli.target import ADDRESSES, is_on_command_line
-
-if TYPE_CHECKING:
-    from contextlib import AsyncExitStack
-
-    from ktui.adapters.topics.diff.side import Side
+lazy from ktui.adapters.live.sides import open_side
+lazy from ktui.adapters.topics.diff.side import Side
+lazy from ktui.tui.cli.connection_notes import print_connection_notes
+lazy from ktui.tui.profiles.config import read_config
+lazy from ktui.tui.profiles.connection import profile_connection_config
 
 _ONE_CLUSTER_OPTIONS: Final = (*ADDRESSES, "profile", "command_config", "via", "expect_cluster_id")
 
@@ -90,10 +89,6 @@ def _display_name(config: ConnectionConfig) -> str:
 
 
 def _from_profile(flag: str, name: str, given: ConnectionConfig) -> NamedCluster:
-    from ktui.tui.cli.connection_notes import print_connection_notes
-    from ktui.tui.profiles.config import read_config
-    from ktui.tui.profiles.connection import profile_connection_config
-
     profiles = read_config()
     try:
         profile = profiles.profile(name)
@@ -108,8 +103,6 @@ def _from_profile(flag: str, name: str, given: ConnectionConfig) -> NamedCluster
 
 async def open_named(stack: AsyncExitStack, cluster: NamedCluster, *, needs_configs: bool = True) -> Side:
     """Open a cluster. An error names it, and never has exit code 1, which these commands keep for their findings."""
-    from ktui.adapters.live.sides import open_side
-
     try:
         return await open_side(stack, *cluster, needs_configs=needs_configs)
     except WrongClusterError:

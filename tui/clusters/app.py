@@ -1,7 +1,5 @@
 """The application that lists all clusters, and its help text. It exits with the action to take next."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
@@ -35,6 +33,7 @@ from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.forms.confirm import Notice
 from ktui.widgets.text.cells import TextRun, Tone, line, plain
 from ktui.widgets.text.fitting import fit, text_width
+lazy from ktui.tui.connect.form import ConnectForm
 
 _MEANINGS: Final = {
     ClusterHealth.RED: "critical: clients cannot read or write",
@@ -94,7 +93,7 @@ class ChooseOther:
     """A request to choose a cluster that is not in the list."""
 
 
-NextAction = OpenConsole | EditProfile | ChooseOther | KeepCluster | UseTarget
+type NextAction = OpenConsole | EditProfile | ChooseOther | KeepCluster | UseTarget
 
 
 @dataclass
@@ -309,8 +308,6 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
 
     def action_new(self) -> None:
         """Show the form that creates a profile for a new cluster."""
-        from ktui.tui.connect.form import ConnectForm
-
         config = self._known.config
         form = ConnectForm(config.path, frozenset(config.profiles), is_profile=True)
         self.push_screen(form, lambda values: self.exit(form.choice) if values is not None else None)

@@ -1,7 +1,5 @@
 """The widget that displays the cluster list."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual import events

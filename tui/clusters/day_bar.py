@@ -3,8 +3,6 @@
 Each cell shows the worst state that was observed. It shows healthy only if its whole period was observed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import groupby
 from typing import Final

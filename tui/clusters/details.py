@@ -1,7 +1,5 @@
 """The panels below the table, with details of the selected cluster and next steps for the others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from ktui.adapters.problems.model import Problem, SuggestedAction

@@ -1,7 +1,5 @@
 """The clusters in the list: the profiles in `config.toml`, and any clusters that were opened by address."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from dataclasses import replace

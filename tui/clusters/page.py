@@ -1,7 +1,5 @@
 """The layout of the cluster list as lines for any screen size: the table, the 24-hour bars and the panels."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple

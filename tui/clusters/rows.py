@@ -1,7 +1,5 @@
 """The table of all clusters: its columns, and the one or two lines for each cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

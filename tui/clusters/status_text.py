@@ -1,7 +1,5 @@
 """The text of a cluster's status in the list: its state, how long that has lasted, and its impact."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.formats import and_more

@@ -1,7 +1,5 @@
 """The immutable summary of one cluster that the cluster list shows, and the functions that derive its health."""
 
-from __future__ import annotations
-
 from dataclasses import field, replace
 from enum import IntEnum
 from typing import Final

@@ -1,7 +1,5 @@
 """One monitored cluster in the list: its feed, which polls slowly while no console is open on it, and its history."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import threading

@@ -1,7 +1,5 @@
 """The start screen for choosing a profile, a new cluster, the sandbox or the demo."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from pathlib import Path

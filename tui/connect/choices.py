@@ -1,7 +1,5 @@
 """The possible results of the cluster chooser."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.frozen import frozen
 

@@ -1,7 +1,5 @@
 """The form for a new cluster. It asks for an address, then for any TLS or SASL details that the cluster requires."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from dataclasses import replace

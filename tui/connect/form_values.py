@@ -1,7 +1,5 @@
 """The fields of the connection form, and the conversion of their values to connection and profile settings."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final

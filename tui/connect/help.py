@@ -1,7 +1,5 @@
 """The help dialog of the cluster chooser."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.widgets.forms.confirm import Notice

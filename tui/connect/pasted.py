@@ -3,8 +3,6 @@
 Anything that does not belong in a form field is discarded.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path

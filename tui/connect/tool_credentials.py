@@ -1,7 +1,5 @@
 """Finds SASL credentials in environment files and in the YAML of kaf, kafkactl and rpk."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Decides when the backfill gets a new budget: on the user's request, and once after a slow start."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Final
 

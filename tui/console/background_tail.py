@@ -1,11 +1,8 @@
 """What every screen may know about the tail of the Records screen."""
 
-from __future__ import annotations
+from typing import Protocol
 
-from typing import TYPE_CHECKING, Protocol
-
-if TYPE_CHECKING:
-    from ktui.widgets.text.cells import Line
+lazy from ktui.widgets.text.cells import Line
 
 
 class BackgroundTail(Protocol):

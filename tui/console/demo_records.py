@@ -1,20 +1,16 @@
 """The source of records in `ktui demo`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
-from typing import TYPE_CHECKING
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.recordings.samples.brokers import SampleBrokers
 from ktui.tui.console.feed import PlayerPort
-
-if TYPE_CHECKING:
-    from ktui.adapters.groups.model import GroupDetail
-    from ktui.adapters.groups.why.facts import GroupFacts
-    from ktui.adapters.records.reading.start import TailedCluster
+lazy from ktui.adapters.groups.model import GroupDetail
+lazy from ktui.adapters.groups.why.facts import GroupFacts
+lazy from ktui.adapters.recordings.samples.lag_facts import recorded_facts
+lazy from ktui.adapters.records.reading.start import TailedCluster
 
 
 class DemoRecords:
@@ -31,6 +27,4 @@ class DemoRecords:
 
     def lag_facts(self, group: GroupDetail, snapshot: ClusterSnapshot, now: float) -> GroupFacts:
         """Return the facts about a recorded group, with the keys of the sample records that it has not read."""
-        from ktui.adapters.recordings.samples.lag_facts import recorded_facts
-
         return recorded_facts(group, snapshot, now, self._brokers.key_at)

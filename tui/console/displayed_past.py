@@ -1,7 +1,5 @@
 """Joins the results of a console's backfill queries, without what the live samples contradict."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import Final

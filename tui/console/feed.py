@@ -1,19 +1,15 @@
 """The interfaces that the console requires of the live feed and the replay player."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.state_publisher import StateCallback
 from ktui.adapters.recordings.playback_status import PlaybackStatus
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.records.reading.start import TailedCluster
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.records.reading.start import TailedCluster
 
 
 class RecordSource(Protocol):

@@ -1,17 +1,12 @@
 """Running work on the feed's thread and awaiting the result on the UI's event loop."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
 from ktui.adapters.common.concurrency import shielded
 from ktui.tui.console.feed import FeedPort
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 
 async def run_on_feed[T](

@@ -1,12 +1,9 @@
 """Loads the events from before the console opened, once, and joins them with those that earlier runs saved."""
 
-from __future__ import annotations
-
 import asyncio
 from concurrent.futures import Future
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
 from ktui.adapters.common.errors import AdapterError
@@ -18,10 +15,10 @@ from ktui.tui.console.saved.history import JoinedPast, join_past, with_history
 from ktui.tui.console.saved.memory import ConsoleMemory
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.live.state_publisher import ClusterState
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.past_events import read_log_once, read_past, with_epoch_hint
+lazy from ktui.adapters.live.state_publisher import ClusterState
+lazy from ktui.tui.tty.unexpected_errors import log_unexpected_error
 
 
 class PastEvents:
@@ -151,8 +148,6 @@ class PastEvents:
         read_recorded = partial(read_recorded_events, self._name)
 
         async def load(cluster: LiveCluster) -> tuple[EventHistory, JoinedPast]:
-            from ktui.adapters.live.past_events import read_past, with_epoch_hint
-
             result = past or await read_past(cluster, current, query, read_recorded)
             if wants_hint:
                 result = await with_epoch_hint(result, cluster, first)
@@ -167,8 +162,6 @@ class PastEvents:
         periods = self._memory.periods
 
         async def load(cluster: LiveCluster) -> tuple[EventHistory, JoinedPast]:
-            from ktui.adapters.live.past_events import read_log_once
-
             result = await read_log_once(cluster, query)
             return result, await asyncio.to_thread(join_past, history, periods, result)
 
@@ -208,8 +201,6 @@ class PastEvents:
 
 
 def _reason(error: BaseException) -> str:
-    from ktui.tui.tty.unexpected_errors import log_unexpected_error
-
     if isinstance(error, AdapterError | TimeoutError):
         return str(error) or "no response"
     return log_unexpected_error(error, "past events")

@@ -1,14 +1,12 @@
 """The console's access to past traffic: the queries of charts, and the automatic backfill."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Collection
 from concurrent.futures import Future
 from contextlib import nullcontext
 from dataclasses import replace
 from math import ceil
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.gate.activity import automatic
 from ktui.adapters.cluster.model import Broker, BrokerState
@@ -33,10 +31,11 @@ from ktui.tui.console.trusted_past import (
     why_untrusted,
 )
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.rates.past.history import Report, TrafficHistory, TrafficQuery
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.rates.past.backfill import backfill_query
+lazy from ktui.adapters.rates.past.history import AUTOMATIC_LOOKUPS, Report, TrafficHistory, TrafficQuery
+lazy from ktui.adapters.rates.past.topic_backfill import next_topics, topics_query
+lazy from ktui.tui.tty.unexpected_errors import log_unexpected_error
 
 MAX_BACKFILLED_PARTITIONS: Final = 1_500
 """The size up to which a cluster is read whole, if few of its partitions are active."""
@@ -202,8 +201,6 @@ class PastTrafficSource:
     async def _run(
         self, cluster: LiveCluster, query: TrafficQuery, live: RatesSnapshot, report: Report | None = None
     ) -> PastTraffic:
-        from ktui.adapters.rates.past.history import TrafficHistory
-
         self._history = self._history or TrafficHistory(
             cluster.pool,
             is_diagnosed_slow=self._is_slow,
@@ -220,8 +217,6 @@ class PastTrafficSource:
 
     def _read_all(self, now_ms: int) -> None:
         """Try to read the whole of a small cluster. The query gives up early if too many partitions are active."""
-        from ktui.adapters.rates.past.backfill import backfill_query
-
         snapshot = self._state.snapshot
         live = self._state.rates
         self._is_whole_read_due = False
@@ -299,8 +294,6 @@ class PastTrafficSource:
         began = time.monotonic()
 
         async def run(cluster: LiveCluster) -> PastTraffic:
-            from ktui.adapters.rates.past.topic_backfill import topics_query
-
             result = PastTraffic()
             while topics := self._next_topics():
                 at_ms = self._unused_end_ms(now_ms + round(1000 * (time.monotonic() - began)))
@@ -317,8 +310,6 @@ class PastTrafficSource:
 
     def _next_topics(self) -> list[Topic]:
         """Return the visible topics to read next. There are none while a broker has a problem."""
-        from ktui.adapters.rates.past.topic_backfill import next_topics
-
         snapshot = self._state.snapshot
         live = self._state.rates.with_lower_bounds
         if snapshot.cluster_id != self._cluster_id or self._has_broker_problem():
@@ -335,8 +326,6 @@ class PastTrafficSource:
         return [topic for topic in topics if topic and topic.name not in self._read]
 
     def _affordable_lookups(self, reserve: float) -> int:
-        from ktui.adapters.rates.past.history import AUTOMATIC_LOOKUPS
-
         return AUTOMATIC_LOOKUPS if self._history is None else self._history.affordable_lookups(reserve)
 
     def _has_broker_problem(self) -> bool:
@@ -374,7 +363,5 @@ class PastTrafficSource:
 
 
 def _log_unexpected_error(request: Future[PastTraffic]) -> None:
-    from ktui.tui.tty.unexpected_errors import log_unexpected_error
-
     if not request.cancelled() and (error := request.exception()) and not isinstance(error, AdapterError):
         log_unexpected_error(error, "the backfill")

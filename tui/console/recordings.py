@@ -12,7 +12,10 @@ from ktui.frozen import frozen
 from ktui.tui.text.replay import out_of_range_message, parse_seek_target
 from ktui.tui.text.times import TimeFormatter
 lazy from ktui.adapters.events.past.model import EventHistory, PastQuery
+lazy from ktui.adapters.recordings.directories.locations import locate_recordings
+lazy from ktui.adapters.recordings.directories.tape import DirectoryTape
 lazy from ktui.adapters.recordings.past_events import read_recording
+lazy from ktui.tui.profiles.config import read_config
 
 if TYPE_CHECKING:
     from ktui.adapters.recordings.player import Player
@@ -32,9 +35,6 @@ def profile_recording_directory(name: str) -> Path | None:
 
     Raises ConfigError if `config.toml` is invalid.
     """
-    from ktui.adapters.recordings.directories.locations import locate_recordings
-    from ktui.tui.profiles.config import read_config
-
     return locate_recordings(name, read_config().recordings)
 
 
@@ -54,7 +54,6 @@ def open_recording_at(
     Raises AdapterError if the recording cannot be played or is of another cluster, and ValueError if the time
     is invalid.
     """
-    from ktui.adapters.recordings.directories.tape import DirectoryTape
     from ktui.adapters.recordings.player import Player
 
     tape = DirectoryTape(directory)

@@ -1,7 +1,5 @@
 """The balance that this process is running on each cluster."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 from weakref import WeakKeyDictionary

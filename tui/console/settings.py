@@ -18,6 +18,7 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_WORD
 from ktui.tui.resources.topics import topic_location
 from ktui.tui.tty.charset import Charset
+lazy from ktui.adapters.client.connections.guarded_profiles import recognize, with_masks, with_safeguards
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.advertised_brokers import Advertisement
@@ -92,7 +93,6 @@ class ConsoleSettings:
         """Return the settings with the safeguards that profiles enforce on this cluster, and engage their lock."""
         if self.target is None or not self.target.guarded_profiles:
             return self
-        from ktui.adapters.client.connections.guarded_profiles import recognize, with_masks, with_safeguards
 
         advertised = self.target.advertised.of(cluster_id)  # Read first, because another thread updates it.
         target = with_safeguards(self.target, cluster_id)

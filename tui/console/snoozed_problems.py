@@ -1,7 +1,5 @@
 """Snoozed problems, stored by key in the state directory until they resolve or get worse."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
@@ -16,7 +14,7 @@ from ktui.adapters.common.state_directory import (
 from ktui.adapters.problems.model import Problem, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 
-SnoozeEntries = dict[str, dict[str, Any]]
+type SnoozeEntries = dict[str, dict[str, Any]]
 """The snoozes by problem key, each with the problem's severity, the time of the snooze and an optional end time."""
 UNDATED_S: Final = 86_400.0
 """The time for which a warning of unknown age is assumed to be the problem that was snoozed."""

@@ -1,12 +1,9 @@
 """The state that all views share: the cluster state, the clock and the time format."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable
 from datetime import tzinfo
 from functools import cached_property
-from typing import TYPE_CHECKING
 from uuid import UUID
 
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -42,9 +39,8 @@ from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.lines.segments import required_width
 from ktui.widgets.text.cells import Line
 from ktui.widgets.text.labels import KNOWN_NAMES
-
-if TYPE_CHECKING:
-    from ktui.tui.console.background_tail import BackgroundTail
+lazy from ktui.tui.console.background_tail import BackgroundTail
+lazy from ktui.tui.console.demo_records import DemoRecords
 
 Clock = Callable[[], float]
 PACE_STEP = 2.0
@@ -217,7 +213,6 @@ class ConsoleState:
         """Return the source that tails, searches and counts read from."""
         if self.player is None or not self.settings.is_demo:
             return self.feed
-        from ktui.tui.console.demo_records import DemoRecords
 
         return DemoRecords(lambda: self.newest, self.player)
 

@@ -3,8 +3,6 @@
 Only the newest state is kept, and updates are throttled while the UI is slow.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Finds the traffic changes that the live samples alone do not show: those in the backfill or in a recording."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from math import inf

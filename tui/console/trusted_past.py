@@ -1,7 +1,5 @@
 """Selects what a console may draw of the backfill. Where timestamps may mislead, a gap is better than a false stop."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import groupby, pairwise, takewhile

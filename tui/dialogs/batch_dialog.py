@@ -1,9 +1,5 @@
 """The dialog that shows one plan for a batch of changes, and applies them after one confirmation."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from ktui.adapters.changes.batch import BatchPlan, ChangeBatch
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
 from ktui.adapters.changes.outdated_plans import as_reviewed
@@ -11,9 +7,7 @@ from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, line
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 
 class BatchDialog(ChangeDialog):

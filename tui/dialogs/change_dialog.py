@@ -1,11 +1,9 @@
 """The dialog that shows a change's plan, asks for confirmation and follows the change to its end."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Callable
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from textual import on
 from textual.binding import Binding, BindingType
@@ -29,9 +27,7 @@ from ktui.tui.text.console_commands import for_console
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.confirm import ConfirmName
 from ktui.widgets.text.cells import Line, TextRun, Tone, line, plain
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 _PROMPTS: Final = {
     ConfirmKind.YES: "Type yes to confirm",

@@ -1,7 +1,5 @@
 """Formatting of a change's plan and outcome as dialog lines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

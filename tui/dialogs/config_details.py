@@ -1,7 +1,5 @@
 """The dialog that describes one config: its value, the sources that it is inherited from, and its documentation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

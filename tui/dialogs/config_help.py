@@ -1,24 +1,20 @@
 """Help text for config keys in forms, built from the broker's own documentation. This module does no I/O."""
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.changes.topics.configs import humanize_config_value
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.requests.config_values import ConfigValue
+lazy from ktui.adapters.client.requests.config_values import ConfigValue
 
 _TAG: Final = re.compile(r"<[^>]{1,200}>")
 _BLOCK_TAG: Final = re.compile(r"</?(?:p|br|li|ul|ol)\b[^>]{0,200}>")
 _SENTENCE_END: Final = re.compile(r"[.!?](?= [A-Z`'\"]|$)")
 _MAX_LENGTH: Final = 300
 _MAX_NAMES: Final = 6
-KnownConfigs = Mapping[str, "ConfigValue"]
+type KnownConfigs = Mapping[str, "ConfigValue"]
 
 
 def config_help_text(key: str, known: KnownConfigs, *, includes_value: bool = True) -> str:

@@ -1,7 +1,5 @@
 """Rewrites advice about command-line options for the console, where a form has a field for each."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

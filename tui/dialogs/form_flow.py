@@ -1,7 +1,5 @@
 """The flow from a change's form to its plan. Leaving the plan unconfirmed returns to the filled-in form."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import Final
 

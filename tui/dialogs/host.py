@@ -1,7 +1,5 @@
 """The interface that dialogs require of the application, and the function that shows a change's dialog."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from typing import Any, Final, Protocol
@@ -54,7 +52,7 @@ class DialogHost(Protocol):
     def post_message(self, message: Any) -> bool: ...
 
 
-DialogFactory = Callable[..., ChangeDialog]
+type DialogFactory = Callable[..., ChangeDialog]
 """A callable with the parameters of `ChangeDialog`."""
 
 

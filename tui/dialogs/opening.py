@@ -1,7 +1,5 @@
 """Opening the dialog for any change, through the command's own function or a generic form."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace

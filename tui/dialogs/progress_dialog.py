@@ -1,7 +1,5 @@
 """The dialog that shows the progress of long work that changes nothing, and lets the user cancel it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final

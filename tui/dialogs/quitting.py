@@ -1,7 +1,5 @@
 """The dialog that confirms quitting or switching clusters while a change, backup or export is running."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

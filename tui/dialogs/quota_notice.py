@@ -1,16 +1,13 @@
 """Lets a dialog show that its change is waiting for the controller mutation quota, and cancel that wait."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy from textual.app import App
+lazy from textual.screen import Screen
 
 from ktui.adapters.changes.plan import ChangeProgress
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from textual.app import App
-    from textual.screen import Screen
 
 
 class QuotaNotice:

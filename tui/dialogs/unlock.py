@@ -1,7 +1,5 @@
 """The dialog that temporarily unlocks changes. It sends nothing to the cluster."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.changes.lock import WriteLock

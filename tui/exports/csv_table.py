@@ -1,7 +1,5 @@
 """Formats a table as CSV with exact values, keeping spreadsheets from evaluating text as a formula."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from operator import itemgetter

@@ -1,7 +1,5 @@
 """The JSON representation of a difference between two topics."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.topics import ReplicaCounts
 from ktui.adapters.topics.diff.compare import Difference
 

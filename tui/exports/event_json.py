@@ -1,7 +1,5 @@
 """Serialization of timeline entries in the format of `ktui events --json`."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime
 from typing import Any

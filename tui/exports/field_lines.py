@@ -1,7 +1,5 @@
 """Formats the chosen fields of a batch of records as lines of text, CSV or JSON."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Writing export files to the current directory without overwriting existing ones."""
 
-from __future__ import annotations
-
 import errno
 import os
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Formats the value of a field, and the rows of a count, for people and for export."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Container, Sequence
 from operator import itemgetter

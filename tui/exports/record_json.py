@@ -1,14 +1,12 @@
 """Serialization of records in the format that `ktui tail --json` writes and `ktui produce --json` reads."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import lru_cache, partial
 from itertools import chain, compress
 from operator import add, ne, or_
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.common.columns import join_rows, join_runs, map_distinct
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
@@ -23,9 +21,7 @@ from ktui.adapters.records.encoding.encoder import bytes_to_json
 from ktui.adapters.records.lazy_records import BatchOrigin
 from ktui.adapters.records.record import Headers, Record
 from ktui.tui.exports.record_lines import Lines
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.decoding.decoder import Decoder
+lazy from ktui.adapters.records.decoding.decoder import Decoder
 
 _VERBATIM_FORMS: Final = frozenset((TextForm.JSON_SCHEMA, TextForm.JSON, TextForm.COMMAND))
 _TOO_DEEP: Final = "the data is nested too deeply"

@@ -1,15 +1,11 @@
 """What the formats of records have in common. Each turns a batch into lines, column by column."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from ktui.adapters.records.lazy_records import in_batches
 from ktui.adapters.records.record import Record
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.decoding.decoder import Decoder
+lazy from ktui.adapters.records.decoding.decoder import Decoder
 
 
 class Lines(NamedTuple):
@@ -19,7 +15,7 @@ class Lines(NamedTuple):
     records: int
 
 
-LineFormat = Callable[[Sequence[Record]], Iterator[Lines]]
+type LineFormat = Callable[[Sequence[Record]], Iterator[Lines]]
 """A function that formats a batch that its decoder has prepared."""
 
 

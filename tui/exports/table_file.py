@@ -1,7 +1,5 @@
 """Writes a table's rows with their exact values to a CSV or JSON file in the current directory."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """A sort order that is cached for a while, so that rows do not jump while the user reads them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from math import inf
 from typing import Final, Protocol

@@ -1,7 +1,5 @@
 """Explains a list filter that matches nothing: what it searched, and what to try instead."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

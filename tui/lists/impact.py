@@ -1,7 +1,5 @@
 """The impact of replica failures by topic: partitions that are unavailable, at risk or only under-replicated."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

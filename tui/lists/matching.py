@@ -1,11 +1,9 @@
 """Decides which rows pass a list filter."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.cluster.partition_states import State
 from ktui.adapters.cluster.partitions import Column, column
@@ -16,9 +14,7 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui.lists.query import CONFIG, PLAIN, STATE, Query, Term
 from ktui.tui.lists.relations import NON_PREFERRED, PROBLEM, Relations, brokers_of, state_words
 from ktui.tui.subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject, subject_of
-
-if TYPE_CHECKING:
-    from ktui.tui.lists.topic_configs import TopicConfigs
+lazy from ktui.tui.lists.topic_configs import TopicConfigs
 
 _TOPICS: Final = (Kind.TOPIC, Kind.PARTITION)
 _NOT_SUMMARIZED: Final = state_words(State.OK, State.NOT_LOADED, State.ISR_UNKNOWN)

@@ -3,8 +3,6 @@
 In a substring, `*` matches any text, as in topic patterns. `pay.*` means the same as `pay*`.
 """
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Callable

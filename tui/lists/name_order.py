@@ -4,8 +4,6 @@ Kafka, schema registries, Connect and monitoring tools keep their state in dozen
 rarely look for first.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 The rate of such a topic cannot be measured, so it is not among the topics whose rate dropped to zero.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice
 from typing import Final

@@ -1,7 +1,5 @@
 """Incremental partial sorting of large lists. No single call sorts more than about 15,000 rows."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Final
@@ -15,7 +13,7 @@ LIMIT: Final = 10_000
 _MERGE_THRESHOLD: Final = 2_000
 _BATCH_SIZE: Final = 1_000
 
-NameAndBytes = tuple[str, int]
+type NameAndBytes = tuple[str, int]
 
 
 def smallest_entries[Entry: (tuple[int, str], tuple[int, str, int])](

@@ -1,7 +1,5 @@
 """Selectors for the partitions on one broker and for unhealthy partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import StrEnum
 from functools import partial

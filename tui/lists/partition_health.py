@@ -1,7 +1,5 @@
 """Bulk health classification of partitions, computed from table columns without an object per partition."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import lru_cache
 from itertools import repeat

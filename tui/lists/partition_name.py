@@ -1,7 +1,5 @@
 """Partitions by the name that Kafka's logs and ktui's events give them, such as `orders-3`."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The syntax of a list filter: plain text, and the qualifiers `topic:`, `group:`, `broker:`, `is:` and `config:`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass

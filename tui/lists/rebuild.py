@@ -3,8 +3,6 @@
 Small clusters finish in the first slice, and large ones continue in the background.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Final, cast

@@ -1,7 +1,5 @@
 """The current states of topics, partitions, brokers and groups, and how these objects are connected."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from functools import cached_property
 from itertools import chain, groupby

@@ -1,7 +1,5 @@
 """Progress and result messages for record searches, shared by the CLI and the console."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.formats import counted

@@ -1,7 +1,5 @@
 """Selection of the topics and partitions to show. Results are cached per chunk, so only new chunks are scanned."""
 
-from __future__ import annotations
-
 from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence

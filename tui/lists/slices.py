@@ -1,7 +1,5 @@
 """Running long computations in time slices, so that the caller can do other work in between."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from time import perf_counter
 from typing import Final

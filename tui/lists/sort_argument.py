@@ -1,7 +1,5 @@
 """Parses the argument of `:sort`: a column name, optionally followed by `asc` or `desc`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

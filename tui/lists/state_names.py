@@ -1,7 +1,5 @@
 """The values of the `is:` qualifier that are suggested for each type of row."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """A busiest-first order in which nearly equal rates do not keep swapping places."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from heapq import heappop, heappush
 from math import sqrt

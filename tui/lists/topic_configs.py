@@ -1,12 +1,11 @@
 """The configs of the listed topics, and what a `config:` term makes of them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.cluster.config_comparison import normalize_config_value
 from ktui.adapters.common.topic_patterns import matches
+lazy from ktui.adapters.changes.topic_spec import to_broker_value
 
 
 class TopicConfigs:
@@ -44,7 +43,6 @@ def _meets(config: ConfigValue, condition: str) -> bool:
     _, has_value, value = condition.partition("=")
     if not has_value:
         return config.source is ConfigSource.TOPIC
-    from ktui.adapters.changes.topic_spec import to_broker_value
 
     wanted = normalize_config_value(to_broker_value(config.name, value))
     return config.value is not None and normalize_config_value(config.value) == wanted

@@ -1,7 +1,5 @@
 """Sorting of topics by a key other than the name, limited to the first 10,000."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Final
 
@@ -10,7 +8,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
 
-SortKey = Callable[[Topic], int | None]
+type SortKey = Callable[[Topic], int | None]
 """A function that returns a topic's rank, or None if its value is unknown."""
 _UNKNOWN_RANK: Final = 1 << 128
 

@@ -1,7 +1,5 @@
 """Lists partitions by health and then by name. Unlike a sort, this keeps every row of a large cluster."""
 
-from __future__ import annotations
-
 from array import array
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
@@ -15,9 +13,9 @@ from ktui.adapters.common.steps import Steps
 from ktui.tui.lists.partition_health import HEALTHY_RANK, severity_ranks
 from ktui.tui.lists.selection import AllPartitions, ChunkSelection, SelectedPartitions
 
-_Tier = tuple[int, bool]
+type _Tier = tuple[int, bool]
 """A severity rank, and whether the topic's name starts with an underscore, which puts it last."""
-_Part = TopicChunk | ChunkSelection
+type _Part = TopicChunk | ChunkSelection
 
 
 class TieredPartitions:

@@ -1,7 +1,5 @@
 """The message shown when no problem is listed, which confirms health or names what is unknown."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot

@@ -1,7 +1,5 @@
 """The shell commands that carry out a problem's next step."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

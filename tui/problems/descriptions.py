@@ -1,7 +1,5 @@
 """The text that describes a problem: its title, its impact and the next step."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 

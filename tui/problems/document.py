@@ -1,7 +1,5 @@
 """The JSON representation of a problem, shared by `ktui status` and alerts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import fields
 from typing import Any
@@ -11,7 +9,7 @@ from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemSubject
 from ktui.tui.problems.commands import next_command
 from ktui.tui.problems.descriptions import shell_step
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 
 def problem_document(problem: Problem) -> Json:

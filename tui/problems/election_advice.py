@@ -1,7 +1,5 @@
 """The advice to elect preferred leaders, which is due once every broker is back and in sync."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction

@@ -1,7 +1,5 @@
 """Shortens a problem's title for a column of the console."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

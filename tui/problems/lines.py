@@ -1,7 +1,5 @@
 """Formatting of a problem's impact and next step as styled lines."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
@@ -31,9 +29,9 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, cut_start, fit, text_width
 from ktui.widgets.text.names_in_text import fit_text
 
-KeyLookup = Callable[[str], str]
+type KeyLookup = Callable[[str], str]
 """A function that returns the user's key for a command name."""
-HintLookup = Callable[[str], str | None]
+type HintLookup = Callable[[str], str | None]
 """A function that returns the user's key for a command name, or None if the command is unavailable."""
 _MIN_TITLE_WIDTH: Final = 32
 _HANGING_EXPLANATION: Final = (

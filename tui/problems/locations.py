@@ -1,7 +1,5 @@
 """The location that `enter` opens for each problem."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

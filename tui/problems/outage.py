@@ -1,7 +1,5 @@
 """Summaries of a cluster-wide outage, in which there is no controller or no broker responds."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

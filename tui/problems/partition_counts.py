@@ -1,7 +1,5 @@
 """Lists the partition counts of a problem's impact under Kafka's terms."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.problems.model import ProblemImpact

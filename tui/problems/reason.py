@@ -1,7 +1,5 @@
 """The text that follows a problem's title."""
 
-from __future__ import annotations
-
 from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.tui.text.sanitise import safe
 

@@ -1,7 +1,5 @@
 """The text of the recovery list, such as `start ZooKeeper, then brokers 2 and 3`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The words for severities in text output. JSON output and alert labels keep the values of `Severity`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.problems.model import Severity

@@ -1,7 +1,5 @@
 """Names the groups that stopped or stalled recently. A watcher that saw it happen may have paged the user for them."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.formats import and_more
@@ -9,6 +7,7 @@ from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
+lazy from ktui.widgets.text.names_in_text import label_name
 
 _MIN_NAME_WIDTH: Final = 12
 
@@ -35,8 +34,5 @@ def stopped_groups_notice(view: ProblemsSnapshot, width: int | None = None) -> s
     state = "may have stopped" if latest.subject.place is None else overdue
     rest = f"(time lag {time_lag}){and_more(len(notes) - 1)} {state}"
     if width is not None:
-        # It imports Rich, which `status` starts without.
-        from ktui.widgets.text.names_in_text import label_name
-
         name = label_name(name, max(_MIN_NAME_WIDTH, width - len(f"Group  {rest}")))
     return f"Group {name} {rest}"

@@ -1,7 +1,5 @@
 """What a problem is about, and what it affects."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import partial

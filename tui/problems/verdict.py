@@ -1,7 +1,5 @@
 """The one-line summary of cluster health that the header shows."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

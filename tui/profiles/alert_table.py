@@ -3,8 +3,6 @@
 A URL counts as a secret, unless it is an Alertmanager URL without a token or a query.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Parses a profile's `client` table, which uses Java or librdkafka property names and refers to external secrets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Final
@@ -22,6 +20,8 @@ from ktui.adapters.common.text_files import read_pem_text
 from ktui.tui.profiles.secret_sources import SOURCES, read_secret
 from ktui.tui.profiles.table import ConfigTable
 from ktui.tui.profiles.toml_lines import find_setting_line
+lazy from ktui.adapters.client.authentication.client_properties import security_from_properties
+lazy from ktui.adapters.client.authentication.property_uses import classify_properties
 
 SECRETS: Final = frozenset({
     "sasl.password", "sasl.jaas.config", "ssl.key.password", "ssl.keystore.password", "ssl.keystore.key",
@@ -40,10 +40,6 @@ def parse_client_security(
 
     Raises ConfigError with the file, line and setting. The message never contains a secret.
     """
-    # Imported lazily, because only a profile with a client table needs the readers of keystores and JAAS.
-    from ktui.adapters.client.authentication.client_properties import security_from_properties
-    from ktui.adapters.client.authentication.property_uses import classify_properties
-
     entries: dict[str, PropertyEntry] = {}
     as_written: dict[str, PropertyEntry] = {}
     table = with_dotted_names(table)

@@ -3,8 +3,6 @@
 Key names as users write them (`Ctrl-N`, `^n`, `Esc`) are converted to Textual's key names.
 """
 
-from __future__ import annotations
-
 import difflib
 import re
 import tomllib

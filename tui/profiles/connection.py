@@ -1,18 +1,15 @@
 """Builds a `ConnectionConfig` from a profile alone, ignoring command-line options and their environment variables."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.web_address import refusal_in
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.tunnels.tunnel import Tunnel
-    from ktui.tui.profiles.profile import Profile
+lazy from ktui.adapters.client.tunnels.parse import parse_via
+lazy from ktui.adapters.client.tunnels.tunnel import Tunnel
+lazy from ktui.tui.profiles.profile import Profile
+lazy from ktui.tui.profiles.remembered_clusters import remember_cluster
 
 
 def profile_connection_config(profile: Profile) -> ConnectionConfig:
@@ -20,8 +17,6 @@ def profile_connection_config(profile: Profile) -> ConnectionConfig:
 
     Raises ConfigError if a setting or secret is unusable.
     """
-    from ktui.tui.profiles.remembered_clusters import remember_cluster  # Only needed with a profile.
-
     return ConnectionConfig(
         bootstrap_servers=profile.bootstrap_servers,
         bootstrap_controllers=profile.bootstrap_controllers,
@@ -77,6 +72,5 @@ def parse_optional_tunnel(text: str | None) -> Tunnel | None:
         return None
     if refusal := refusal_in(text):
         raise ConfigError(refusal)
-    from ktui.adapters.client.tunnels.parse import parse_via
 
     return parse_via(text)

@@ -1,7 +1,5 @@
 """Parses a profile's `decoders` and `key_decoders` tables, which assign decoder commands to topics."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Opens `config.toml` in the user's editor."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """Where `config.toml` is. Unlike its parser, this is quick to import."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import platformdirs

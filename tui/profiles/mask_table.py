@@ -1,7 +1,5 @@
 """Parses a profile's `masks` and `key_masks` tables, which say what to hide in the records of which topics."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

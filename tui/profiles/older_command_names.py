@@ -1,7 +1,5 @@
 """The names of console commands that earlier releases used, and that `[keys]` in `config.toml` still accepts."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

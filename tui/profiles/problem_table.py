@@ -1,7 +1,5 @@
 """Parses a profile's `problems` table: the time lag allowed for consumer groups, and the problems to ignore."""
 
-from __future__ import annotations
-
 from difflib import get_close_matches
 from fnmatch import fnmatchcase
 from typing import Final
@@ -10,6 +8,7 @@ from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.watch.alerts.model import BLIND
 from ktui.tui.profiles.table import ConfigTable
+lazy from ktui.adapters.common.parsing.durations import parse_duration_ms
 
 SETTINGS: Final = ("groups", "ignore", "always_running")
 _KINDS: Final = (*ProblemKind, BLIND)
@@ -39,8 +38,6 @@ def _parse_lag_threshold(groups: ConfigTable, pattern: str) -> float:
     """Return the time lag threshold for a group pattern, in seconds. Raises ConfigError if it is invalid or
     below 5 minutes.
     """
-    from ktui.adapters.common.parsing.durations import parse_duration_ms
-
     text = groups.get_string(pattern) or ""
     try:
         seconds = parse_duration_ms(text) / 1000

@@ -1,7 +1,5 @@
 """Parses a profile: a named cluster, how to connect to it, and what is allowed on it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import field, replace
 from difflib import get_close_matches
@@ -27,6 +25,8 @@ from ktui.tui.profiles.problem_table import parse_problem_limits
 from ktui.tui.profiles.schema_table import parse_schema_files
 from ktui.tui.profiles.table import ConfigTable
 from ktui.tui.profiles.topic_patterns import parse_topic_patterns
+lazy from ktui.adapters.client.tunnels.parse import parse_via
+lazy from ktui.adapters.records.decoding.schemas import validate_registry_url
 
 _ADDRESS_SETTINGS: Final = ("bootstrap_servers", "bootstrap_controllers", "zookeeper")
 _FILE_SETTINGS: Final = ("command_config", "controller_command_config", "zk_config")
@@ -232,7 +232,6 @@ def _parse_registry_url(table: ConfigTable) -> str | None:
     url = table.get_string("schema_registry")
     if url is None:
         return None
-    from ktui.adapters.records.decoding.schemas import validate_registry_url
 
     try:
         return validate_registry_url(url)
@@ -254,7 +253,6 @@ def _parse_via_setting(table: ConfigTable) -> str | None:
     text = table.get_string("via")
     if text is None:
         return None
-    from ktui.adapters.client.tunnels.parse import parse_via
 
     try:
         parse_via(text)

@@ -1,7 +1,5 @@
 """Redacts the secrets in `config.toml`, so that its text can be shared."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -3,18 +3,13 @@
 Format 1 is `{"format": 1, "cluster_ids": [...], "addresses": [...]}`. The addresses are those of the last connection.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 from urllib.parse import quote
+lazy from collections.abc import Iterator
+lazy from pathlib import Path
 
 from ktui.adapters.common.state_directory import StateFile, default_state_directory
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from pathlib import Path
-
-    from ktui.tui.profiles.profile import Profile
+lazy from ktui.tui.profiles.profile import Profile
 
 _FORMAT: Final = 1
 

@@ -1,7 +1,5 @@
 """Selects the profiles whose safeguards and masks may apply to a connection that does not name them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -16,6 +14,7 @@ from ktui.adapters.common.guarded_profile import GuardedProfile
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.tui.profiles.profile import Profile
 from ktui.tui.profiles.remembered_clusters import clusters_of
+lazy from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 
 _DEFAULT_WEB_PORTS: Final = (80, 443)
 
@@ -118,8 +117,6 @@ def _comparable_brokers(profile: Profile, target: ConnectionConfig) -> frozenset
 def _endpoints(cluster: Profile | ConnectionConfig) -> set[_Endpoint]:
     found = [(address, "") for address in (*cluster.bootstrap_servers, *cluster.bootstrap_controllers)]
     if cluster.zookeeper:
-        from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-
         with suppress(ConfigError):  # Connecting reports it.
             ensemble = parse_ensemble(cluster.zookeeper, "zookeeper")
             found += [(address, ensemble.chroot) for address in ensemble.addresses]

@@ -1,7 +1,5 @@
 """Parses a profile's `schemas` and `key_schemas` tables, which assign local schema files to topics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -2,8 +2,6 @@
 hold them.
 """
 
-from __future__ import annotations
-
 import getpass
 import os
 import shlex

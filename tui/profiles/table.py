@@ -1,7 +1,5 @@
 """Typed access to the tables of `config.toml`, with errors that name the file, line, setting and reason."""
 
-from __future__ import annotations
-
 import difflib
 import os
 from collections.abc import Collection, Iterator, Mapping
@@ -12,6 +10,7 @@ from typing import Any
 from ktui.adapters.common.errors import ConfigError
 from ktui.frozen import frozen
 from ktui.tui.profiles.toml_lines import find_setting_line
+lazy from ktui.adapters.common.parsing.sizes import parse_size_bytes
 
 
 @frozen
@@ -69,8 +68,6 @@ class ConfigTable:
         """
         value = self.values.get(name)
         if isinstance(value, str):
-            from ktui.adapters.common.parsing.sizes import parse_size_bytes
-
             with suppress(ValueError):
                 value = parse_size_bytes(value)
         if value is not None and (not isinstance(value, int) or isinstance(value, bool) or value < least):

@@ -1,7 +1,5 @@
 """Finds the line of a setting in a TOML file. The parser reports lines only for syntax errors."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterator

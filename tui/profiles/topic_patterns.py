@@ -1,7 +1,5 @@
 """Validates the topic patterns in a profile, so that one which can never match is not mistaken for a safeguard."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

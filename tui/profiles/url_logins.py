@@ -1,7 +1,5 @@
 """Redacts the credentials in URLs and addresses, which settings and their error messages can contain."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

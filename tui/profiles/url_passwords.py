@@ -1,7 +1,5 @@
 """Passwords in a profile's URLs: taken from the environment, or withheld if other users can read the file."""
 
-from __future__ import annotations
-
 import os
 import re
 from dataclasses import replace

@@ -1,11 +1,11 @@
 """Appends a new profile to `config.toml`, leaving the existing content unchanged."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
+
+lazy import tomli_w
 
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
@@ -18,8 +18,6 @@ def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
     Settings can be strings, lists of strings, or tables of those. Raises ConfigError if the file cannot be
     written.
     """
-    import tomli_w
-
     try:
         file.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
         before = read_bytes(file) if file.exists() else b""

@@ -11,12 +11,12 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource
 from ktui.tui.resources.topics import TOPICS_FILTER
+lazy from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 lazy from ktui.tui.views.acls import changes
 lazy from ktui.tui.views.acls.view import AclsView
 
 if TYPE_CHECKING:
     from ktui.adapters.acls.model import AclEntry
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -34,8 +34,6 @@ class SelectedAcl(Resource):
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view ACLs."""
-    from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
-
     return (
         DataAccess(
             "ACLs",

@@ -1,9 +1,7 @@
 """The screens, commands and required permissions for brokers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.problems.model import ProblemKind
 from ktui.frozen import frozen
@@ -13,6 +11,15 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection, SelectionSource
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.adapters.cluster.model import ClusterSnapshot
+lazy from ktui.tui.actions.required_permissions import (
+    CONFIGS_OF_CLUSTER,
+    CONFIGS_OF_TOPIC,
+    DESCRIBE_CLUSTER,
+    DESCRIBE_TOPIC,
+    SCREEN_NAMES_PERMISSION,
+    DataAccess,
+)
 lazy from ktui.tui.views.brokers.latency.view import LatencyView
 lazy from ktui.tui.views.brokers.safe_to_stop.view import SafeToStopView
 lazy from ktui.tui.views.brokers.settings_view import BrokerSettingsView
@@ -21,10 +28,6 @@ lazy from ktui.tui.views.partitions.placed import PlacedPartitionsView
 lazy from ktui.tui.views.partitions.view import BrokerPartitionsView
 lazy from ktui.tui.views.quorum.view import QuorumView
 lazy from ktui.tui.views.upgrades.view import UpgradeView
-
-if TYPE_CHECKING:
-    from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -100,15 +103,6 @@ NODES: Final = Argument("[ID...|RACK]", names=_complete_broker_or_rack)
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view brokers, the quorum and broker configs."""
-    from ktui.tui.actions.required_permissions import (
-        CONFIGS_OF_CLUSTER,
-        CONFIGS_OF_TOPIC,
-        DESCRIBE_CLUSTER,
-        DESCRIBE_TOPIC,
-        SCREEN_NAMES_PERMISSION,
-        DataAccess,
-    )
-
     return (
         DataAccess("brokers and their state", (), "brokers",
              ("status", "doctor", "broker list", "broker describe", "broker why"),

@@ -1,9 +1,7 @@
 """The cluster-wide screens: overview, problems and events."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.frozen import frozen
 from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
@@ -11,12 +9,10 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource
 from ktui.tui.resources.topics import TOPICS_FILTER
+lazy from ktui.tui.actions.required_permissions import FOLLOW_LOG, DataAccess
 lazy from ktui.tui.views.events.view import EventsView
 lazy from ktui.tui.views.overview.view import OverviewView
 lazy from ktui.tui.views.problems.view import ProblemsView
-
-if TYPE_CHECKING:
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -33,8 +29,6 @@ class SelectedRelease(Resource):
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permission required to follow the live metadata log."""
-    from ktui.tui.actions.required_permissions import FOLLOW_LOG, DataAccess
-
     return (
         DataAccess("the live metadata log (`--live-log`)", (FOLLOW_LOG,), "live-log",
              without="the controllers deny access, and ktui polls the brokers instead"),

@@ -1,10 +1,8 @@
 """The screens, commands and required permissions for Kafka Connect connectors."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.problems.model import ProblemKind
 from ktui.frozen import frozen
@@ -15,13 +13,11 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.adapters.live.state_publisher import ClusterState
+lazy from ktui.tui.actions.required_permissions import DataAccess
 lazy from ktui.tui.views.connectors import changes
 lazy from ktui.tui.views.connectors.connector_view import ConnectorView
 lazy from ktui.tui.views.connectors.view import ConnectorListView
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.state_publisher import ClusterState
-    from ktui.tui.actions.required_permissions import DataAccess
 
 CONNECTOR: Final = Argument("CONNECTOR", "a connector name")
 
@@ -86,8 +82,6 @@ def _is_connect_configured(state: ClusterState) -> bool:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the access requirements for viewing connectors."""
-    from ktui.tui.actions.required_permissions import DataAccess
-
     return (
         DataAccess("Kafka Connect connectors", (), "connectors",
              ("connector list", "connector describe", "connector offsets", "connector validate"),

@@ -1,9 +1,7 @@
 """The screen, send-back command and required permissions for dead-letter records."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.frozen import frozen
 from ktui.tui.actions.command import Argument, Command, CommandLocation, HelpGroup
@@ -12,12 +10,11 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.topics import complete_topic_name
+lazy from ktui.adapters.dlq.names import may_be_dead_letter_topic
+lazy from ktui.tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
 lazy from ktui.tui.views.dlq import changes
 lazy from ktui.tui.views.dlq.choice import DeadLetterTopics
 lazy from ktui.tui.views.dlq.view import DeadLettersView
-
-if TYPE_CHECKING:
-    from ktui.tui.actions.required_permissions import DataAccess
 
 SCREEN: Final = "dlq"
 
@@ -42,8 +39,6 @@ class SelectedDeadLetters(Resource):
 
 def _dead_letters_location(view: SelectionSource) -> Location:
     """Return the dead-letter screen for the selected topic if it may hold dead letters, or else the topic picker."""
-    from ktui.adapters.dlq.names import may_be_dead_letter_topic
-
     topic = view.current_topic()
     connectors = view.cluster_state.connectors.connectors or ()
     may_hold = topic is not None and (
@@ -54,8 +49,6 @@ def _dead_letters_location(view: SelectionSource) -> Location:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view dead-letter records."""
-    from ktui.tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
-
     return (
         DataAccess(
             "dead letters", (READ_TOPIC,), "dead-letters", ("dlq causes",), without=SCREEN_NAMES_PERMISSION

@@ -1,10 +1,8 @@
 """The screens, commands and required permissions for consumer groups."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.problems.model import ProblemKind
 from ktui.frozen import frozen
@@ -14,15 +12,21 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection, SelectionSource
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.adapters.live.state_publisher import ClusterState
+lazy from ktui.tui.actions.required_permissions import (
+    CONFIGS_OF_GROUP,
+    DESCRIBE_CLUSTER,
+    DESCRIBE_GROUP,
+    DESCRIBE_TOPIC,
+    READ_TOPIC,
+    SCREEN_NAMES_PERMISSION,
+    DataAccess,
+)
 lazy from ktui.tui.views.groups import changes
 lazy from ktui.tui.views.groups.group_view import GroupView
 lazy from ktui.tui.views.groups.history.view import GroupHistoryView
 lazy from ktui.tui.views.groups.view import GroupListView
 lazy from ktui.tui.views.groups.why.view import CausesView
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.state_publisher import ClusterState
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -67,16 +71,6 @@ def _has_group_data(state: ClusterState) -> bool:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view groups, their lag, its causes and their history."""
-    from ktui.tui.actions.required_permissions import (
-        CONFIGS_OF_GROUP,
-        DESCRIBE_CLUSTER,
-        DESCRIBE_GROUP,
-        DESCRIBE_TOPIC,
-        READ_TOPIC,
-        SCREEN_NAMES_PERMISSION,
-        DataAccess,
-    )
-
     return (
         DataAccess("consumer groups", (DESCRIBE_GROUP,), "groups", ("group list", "mirror status"),
              without="the group is missing from the list", instead=DESCRIBE_CLUSTER),

@@ -1,9 +1,7 @@
 """The screen, commands and required permissions for the log levels of brokers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.cluster.model import BrokerState
 from ktui.frozen import frozen
@@ -14,11 +12,9 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.brokers import BROKER, SelectedBroker
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.actions.required_permissions import CONFIGS_OF_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 lazy from ktui.tui.views.brokers.log_levels import changes
 lazy from ktui.tui.views.brokers.log_levels.view import LogLevelsView
-
-if TYPE_CHECKING:
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -48,8 +44,6 @@ def _log_levels_location(view: SelectionSource) -> Location | None:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view log levels."""
-    from ktui.tui.actions.required_permissions import CONFIGS_OF_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
-
     return (
         DataAccess("broker log levels", (CONFIGS_OF_CLUSTER,), "log-levels", ("broker log-level",),
                    without=SCREEN_NAMES_PERMISSION),

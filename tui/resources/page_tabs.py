@@ -1,7 +1,5 @@
 """The tabs of a broker's page and of a group's page, and the locations that stand for them."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from ktui.tui.actions.page_stack import Location

@@ -1,31 +1,25 @@
 """The screens, commands and required permissions for partitions, leader elections and reassignments."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.resources.topics import TOPIC, TOPICS_FILTER
+lazy from ktui.adapters.cluster.leaderless import has_electable_replica
+lazy from ktui.adapters.cluster.misreported_brokers import brokers_without_listener
+lazy from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+lazy from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 lazy from ktui.tui.views.partitions import changes, unclean
 lazy from ktui.tui.views.partitions.balance import changes as balance_changes
 lazy from ktui.tui.views.partitions.reassignments.view import ReassignmentsView
 lazy from ktui.tui.views.partitions.view import PartitionsView
 
-if TYPE_CHECKING:
-    from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.tui.actions.required_permissions import DataAccess
-
 
 def offline_commands(snapshot: ClusterSnapshot, topic: str | None = None) -> frozenset[str]:
     """Return the commands to offer while the topic, or else the cluster, has a replica to elect uncleanly."""
-    from ktui.adapters.cluster.leaderless import has_electable_replica
-    from ktui.adapters.cluster.misreported_brokers import brokers_without_listener
-    from ktui.adapters.cluster.model import BrokerState
-
     if brokers_without_listener(snapshot.faults):  # A partition may have a leader that ktui cannot see.
         return frozenset()
     scope = snapshot.topics if topic is None else snapshot.topics.get(topic)
@@ -37,8 +31,6 @@ def offline_commands(snapshot: ClusterSnapshot, topic: str | None = None) -> fro
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view partition reassignments."""
-    from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
-
     return (
         DataAccess("partition reassignments", (DESCRIBE_CLUSTER,), "moves", ("partition reassignments",),
              without=SCREEN_NAMES_PERMISSION),

@@ -10,11 +10,14 @@ from ktui.tui.actions.command import FILTER, Command, CommandLocation, HelpGroup
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource
+lazy from ktui.adapters.acls.quota_limits import BY_KEY
+lazy from ktui.adapters.acls.quota_precedence import KINDS, entity_text
+lazy from ktui.adapters.changes.quotas.quota_fields import entity_values, format_quota_input
+lazy from ktui.tui.actions.required_permissions import CONFIGS_OF_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 lazy from ktui.tui.views.quotas.view import QuotasView
 
 if TYPE_CHECKING:
     from ktui.adapters.acls.model import Quota
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -27,30 +30,21 @@ class SelectedQuota(Resource):
     @staticmethod
     def is_editable(quota: Quota) -> bool:
         """Return whether ktui can change the quota, which requires that it supports all of the quota's entity types."""
-        from ktui.adapters.acls.quota_precedence import KINDS
-
         return quota.entity.keys() <= {*KINDS}
 
     @property
     def values(self) -> Mapping[str, Any]:
         """Return the quota's entity as the fields of a change, with no specific quota keys."""
-        from ktui.adapters.changes.quotas.quota_fields import entity_values
-
         return {**entity_values(self.quota.entity), "keys": ()}
 
     @property
     def text(self) -> str:
         """Return the quota's entity as text."""
-        from ktui.adapters.acls.quota_precedence import entity_text
-
         return entity_text(self.quota.entity)
 
     @property
     def offered(self) -> Mapping[str, str]:
         """Return the current quota values as the initial text of the form's inputs."""
-        from ktui.adapters.acls.quota_limits import BY_KEY
-        from ktui.adapters.changes.quotas.quota_fields import format_quota_input
-
         return {
             key: format_quota_input(key, value) for key, value in self.quota.limits.items() if key in BY_KEY
         }
@@ -58,8 +52,6 @@ class SelectedQuota(Resource):
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view quotas."""
-    from ktui.tui.actions.required_permissions import CONFIGS_OF_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
-
     return (
         DataAccess(
             "quotas", (CONFIGS_OF_CLUSTER,), "quotas", ("quota list",), without=SCREEN_NAMES_PERMISSION

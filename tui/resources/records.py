@@ -15,6 +15,10 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.topics import complete_topic_name
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.adapters.common.data_formats import DataFormat
+lazy from ktui.adapters.records.filters.key_words import is_comparison, is_search_pattern, key_filter_for
+lazy from ktui.adapters.records.filters.parser import parse_filter
+lazy from ktui.tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
 lazy from ktui.tui.views.records.counts.view import RecordCountsView
 lazy from ktui.tui.views.records.resend import opening
 lazy from ktui.tui.views.records.tail.view import TailView
@@ -23,7 +27,6 @@ lazy from ktui.tui.views.topics.choice import TopicChoice
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.format_sample import Samples
     from ktui.adapters.records.record import Record
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -47,9 +50,6 @@ def tail_filter(text: str) -> str:
     A single word becomes a key filter, unless it is a filter or a mistyped comparison, such as `size>1MB`. Any other
     text is in the filter syntax of `/`.
     """
-    from ktui.adapters.records.filters.key_words import is_comparison, is_search_pattern, key_filter_for
-    from ktui.adapters.records.filters.parser import parse_filter
-
     bare = text.strip()
     if is_search_pattern(bare):
         return key_filter_for(bare) or bare
@@ -80,8 +80,6 @@ def _complete_start_position(_: object, typed: str) -> tuple[str, ...]:
 
 def _complete_format(_: object, typed: str) -> tuple[str, ...]:
     """Return the key and value formats that begin with the typed prefix."""
-    from ktui.adapters.common.data_formats import DataFormat
-
     return tuple(str(form) for form in DataFormat if form.startswith(typed.lower()))
 
 
@@ -99,8 +97,6 @@ def _selected_tail_location(view: SelectionSource) -> Location:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to read records."""
-    from ktui.tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
-
     return (
         DataAccess(
             "records", (READ_TOPIC,), "records", ("tail", "mirror status"), without=SCREEN_NAMES_PERMISSION

@@ -1,9 +1,7 @@
 """The screen and commands for Schema Registry subjects."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.frozen import frozen
 from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
@@ -13,11 +11,9 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.topics import TOPICS_FILTER
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.actions.required_permissions import DataAccess
 lazy from ktui.tui.views.schemas import changes
 lazy from ktui.tui.views.schemas.view import SchemasView
-
-if TYPE_CHECKING:
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -45,8 +41,6 @@ def _selected_schema_location(view: SelectionSource) -> Location | None:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the access requirements for viewing schemas."""
-    from ktui.tui.actions.required_permissions import DataAccess
-
     return (
         DataAccess("schemas", (), "schemas",
              ("schema list", "schema show", "schema diff", "schema check", "schema compatibility"),

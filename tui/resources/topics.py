@@ -1,10 +1,8 @@
 """The screens, commands and required permissions for topics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.tui.actions.command import Argument, Command, CommandError, CommandLocation, HelpGroup
 from ktui.tui.actions.page_stack import Location
@@ -13,6 +11,17 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Selection, SelectionSource
 from ktui.tui.lists.partition_name import split_partition_name
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.adapters.cluster.model import ClusterSnapshot
+lazy from ktui.tui.actions.required_permissions import (
+    CONFIGS_OF_TOPIC,
+    DESCRIBE_CLUSTER,
+    DESCRIBE_GROUP,
+    DESCRIBE_TOPIC,
+    READ_TOPIC,
+    DataAccess,
+)
+lazy from ktui.tui.lists.name_order import count_names_before
+lazy from ktui.tui.text.chart_data import make_chart_subject, subject_topics
 lazy from ktui.tui.views.chart.view import ChartView
 lazy from ktui.tui.views.mirror.view import MirrorView
 lazy from ktui.tui.views.records.produce import produce
@@ -21,10 +30,6 @@ lazy from ktui.tui.views.topics.page.view import TopicView
 lazy from ktui.tui.views.topics.prefixes.view import PrefixesView
 lazy from ktui.tui.views.topics.review.view import ReviewView
 lazy from ktui.tui.views.topics.view import TopicsView
-
-if TYPE_CHECKING:
-    from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 def complete_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
@@ -38,8 +43,6 @@ def complete_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
 
 
 def _names_with_prefix(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
-    from ktui.tui.lists.name_order import count_names_before
-
     topics = snapshot.topics
     for index in range(count_names_before(topics, start), len(topics)):
         name = topics.topic_at(index).name
@@ -94,8 +97,6 @@ def _chart_location(view: SelectionSource) -> Location:
     """Return the location of the chart for the marked rows, or else the selected broker or topic, or else the
     cluster.
     """
-    from ktui.tui.text.chart_data import make_chart_subject
-
     chosen = view.current_selection()
     if chosen.is_marked:
         return Location(ScreenName.CHART, make_chart_subject(chosen.topics, chosen.partitions))
@@ -106,8 +107,6 @@ def _chart_location(view: SelectionSource) -> Location:
 
 def _charted_topics(location: Location) -> tuple[str, ...]:
     """Return the names of the topics that the chart at this location shows."""
-    from ktui.tui.text.chart_data import subject_topics
-
     return subject_topics(location.subject)
 
 
@@ -126,15 +125,6 @@ TOPICS_FILTER: Final = Argument("[filter]", names=complete_topic_name)
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view topics, their configs, disk usage and producers."""
-    from ktui.tui.actions.required_permissions import (
-        CONFIGS_OF_TOPIC,
-        DESCRIBE_CLUSTER,
-        DESCRIBE_GROUP,
-        DESCRIBE_TOPIC,
-        READ_TOPIC,
-        DataAccess,
-    )
-
     return (
         DataAccess("topics, leaders, in-sync replicas, throughput", (DESCRIBE_TOPIC,), "topics",
              ("status", "events", "topic list", "topic describe", "topic traffic", "record", "watch",

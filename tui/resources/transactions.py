@@ -1,9 +1,7 @@
 """The screen, commands and required permissions for open transactions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.problems.model import TRANSACTION_KINDS, ProblemKind
@@ -14,12 +12,12 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.adapters.acls.model import ResourceKind
+lazy from ktui.adapters.client.protocol.acl_operation import AclOperation
+lazy from ktui.adapters.live.state_publisher import ClusterState
+lazy from ktui.adapters.transactions.model import PartitionTransaction
+lazy from ktui.tui.actions.required_permissions import READ_TOPIC, DataAccess, RequiredPermission
 lazy from ktui.tui.views.transactions.view import TransactionsView
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.state_publisher import ClusterState
-    from ktui.adapters.transactions.model import PartitionTransaction
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -60,10 +58,6 @@ def blocking_transaction(group: str, state: ClusterState) -> SelectedTransaction
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to find open transactions and to get a verdict on them."""
-    from ktui.adapters.acls.model import ResourceKind
-    from ktui.adapters.client.protocol.acl_operation import AclOperation
-    from ktui.tui.actions.required_permissions import READ_TOPIC, DataAccess, RequiredPermission
-
     describe_id = RequiredPermission(AclOperation.DESCRIBE, ResourceKind.TRANSACTIONAL_ID)
     return (
         DataAccess("whether an open transaction is hanging", (READ_TOPIC, describe_id), "transactions",

@@ -1,19 +1,15 @@
 """The screen, commands and required permissions for SCRAM users."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.frozen import frozen
 from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection
+lazy from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 lazy from ktui.tui.views.users.view import UsersView
-
-if TYPE_CHECKING:
-    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -38,8 +34,6 @@ USER: Final = Argument("USER", "a user name", about=lambda name: Selection(resou
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view SCRAM users."""
-    from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
-
     return (
         DataAccess(
             "SCRAM users", (DESCRIBE_CLUSTER,), "users", ("user list",), without=SCREEN_NAMES_PERMISSION

@@ -1,7 +1,5 @@
 """Labels access decisions for the console and `ktui acl check`."""
 
-from __future__ import annotations
-
 from ktui.adapters.acls.evaluate import AccessVerdict
 
 

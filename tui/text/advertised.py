@@ -1,7 +1,5 @@
 """Reports an unreachable advertised address once, although it fails every read from that broker."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import replace

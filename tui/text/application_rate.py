@@ -1,7 +1,5 @@
 """The message rate produced by applications, excluding Kafka's internal topics."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS

@@ -1,14 +1,8 @@
 """The messages about a topic backup that the console and the command line share."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from ktui.adapters.common.formats import counted
 from ktui.tui.text.formats import size_with_unit
-
-if TYPE_CHECKING:
-    from ktui.adapters.topics.backups.backup import BackupResult
+lazy from ktui.adapters.topics.backups.backup import BackupResult
 
 
 def backup_summary(result: BackupResult) -> str:

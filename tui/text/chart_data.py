@@ -1,7 +1,5 @@
 """Builds the data for throughput charts of topics, partitions, brokers or the whole cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime, tzinfo
 from enum import StrEnum
@@ -23,7 +21,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.chart_data import ChartData, ChartSeries
 
-ChartSubject = str | int | None
+type ChartSubject = str | int | None
 """The subject of a chart: space-separated topics (`orders`) and partitions (`orders:3`), a broker ID, or None
 for the cluster.
 """

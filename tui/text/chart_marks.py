@@ -1,7 +1,5 @@
 """Chart markers for the cluster events that may explain a rise or fall in throughput."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.events.event_group import EventGroup, TimelineSnapshot

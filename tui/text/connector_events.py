@@ -1,7 +1,5 @@
 """Formats connector and task events for the timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Shows a suggested command in the console: as the key or console command that does the same, or ready to paste."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace

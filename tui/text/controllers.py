@@ -1,7 +1,5 @@
 """Words about the active controller that several screens share."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.tui.text.times import TimeFormatter
 

@@ -1,7 +1,5 @@
 """Draws each broker's disks and leaders before and after a plan, for the console and the command line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final

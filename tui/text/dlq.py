@@ -1,7 +1,5 @@
 """Formats dead-letter causes and topics for display."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.dlq.dead_letter import FailureCause

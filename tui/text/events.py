@@ -1,7 +1,5 @@
 """Formats timeline entries and event groups for display."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Formats numbers, sizes, durations and IDs for display."""
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64encode
 from typing import Final
 

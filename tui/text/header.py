@@ -1,7 +1,5 @@
 """Builds the header line, which shows the cluster's name, its health and the age of the data."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Messages that explain an empty group list when the offsets topic cannot be created."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.requests.internal_topics import uncreatable_message
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, ClusterSnapshot
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC

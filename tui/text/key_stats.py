@@ -1,7 +1,5 @@
 """Describes a sample of a topic's keys, for both the console and the command line."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Labels, symbols and tones for cluster modes, broker states and partition health."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE

@@ -1,7 +1,5 @@
 """Words a diagnosis of broker latency, for `ktui broker why` and the console."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final

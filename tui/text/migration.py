@@ -1,7 +1,5 @@
 """Describes a ZooKeeper to KRaft migration: which side is the source of truth, and how far dual write has got."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.dual_write import MAX_WRITE_AGE_S

@@ -1,7 +1,5 @@
 """The words for MirrorMaker flows, which the Mirror screen and `ktui mirror status` share. They are not sanitised."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError

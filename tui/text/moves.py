@@ -1,7 +1,5 @@
 """Lists the moves of a balancing plan."""
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Averages the samples of a chart, so that it shows the trend instead of the timing of polls and batches."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from operator import itemgetter

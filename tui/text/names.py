@@ -1,7 +1,5 @@
 """Shortens a name for a panel or a sentence, so that it still differs from the names shown beside it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache
 
@@ -11,7 +9,7 @@ from ktui.widgets.text.fitting import cut_middle, text_width
 from ktui.widgets.text.labels import KNOWN_NAMES, Labels
 from ktui.widgets.text.name_index import NameIndex
 
-Clip = Callable[[str, int], str]
+type Clip = Callable[[str, int], str]
 
 
 def short_name(name: str, among: tuple[str, ...], width: int, clip: Clip = cut_middle) -> str:

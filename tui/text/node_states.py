@@ -1,7 +1,5 @@
 """The word, symbol and tone for each state of a node, and for partitions that wait for a silent node."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.model import Broker, BrokerState

@@ -1,7 +1,5 @@
 """Describes where a producer's transaction is open."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ktui.tui.text.formats import first_few, number

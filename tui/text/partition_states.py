@@ -1,7 +1,5 @@
 """The word and tone for each state of a partition or topic, on screens and on the command line."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.partition_states import (

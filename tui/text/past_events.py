@@ -1,7 +1,5 @@
 """Describes the events from before ktui connected: their source, their period and what is unknown."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import lru_cache
 from typing import Final
@@ -30,7 +28,7 @@ _BY_IMPORTANCE: Final = (
 )
 _MAX_SUMMARIZED: Final = 3
 
-FormatTime = Callable[[float], str]
+type FormatTime = Callable[[float], str]
 
 
 def describe_period(past: EventHistory, format_time: FormatTime) -> str:

@@ -1,7 +1,5 @@
 """Joins past traffic to the live samples for display, and explains what makes it doubtful."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import ceil, inf
 from typing import Final

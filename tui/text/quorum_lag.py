@@ -1,7 +1,5 @@
 """Describes lagging controllers, and whether a majority has caught up with the quorum leader."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import Quorum, QuorumReplica
 from ktui.adapters.cluster.problems.quorum_lag import (
     MAX_VOTER_LAG_RECORDS,

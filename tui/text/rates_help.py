@@ -1,7 +1,5 @@
 """The help text about throughput: what is measured, what is estimated, and how much traffic polling causes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Formats read failures, which say what data could not be read from the cluster and why."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Formats the progress of running reassignments, for the console and `ktui partition reassignments`."""
 
-from __future__ import annotations
-
 from ktui.tui.text.formats import UNKNOWN
 
 

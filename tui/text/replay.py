@@ -1,7 +1,5 @@
 """Formats the replay position, and parses the seek targets that users type."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Escapes untrusted text. Every string from a cluster passes through `safe` before it reaches the terminal."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from itertools import repeat
 from typing import Final

@@ -1,7 +1,5 @@
 """Words a verdict that rests on saved topic configs."""
 
-from __future__ import annotations
-
 from ktui.tui.text.formats import age
 
 

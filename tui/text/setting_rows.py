@@ -1,17 +1,13 @@
 """Builds table rows for the configs of a topic or group, with its own overrides first."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.tui.text.formats import UNKNOWN, duration_ms, size_with_unit
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.requests.config_values import ConfigValue
+lazy from ktui.adapters.client.requests.config_values import ConfigValue
 
 COLUMNS: Final = (
     ColumnSpec("name", "NAME", 40, min_width=24),

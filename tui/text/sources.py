@@ -1,7 +1,5 @@
 """Describes where the cluster's metadata comes from when the metadata log is requested."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.events import SourceName

@@ -1,7 +1,5 @@
 """Marks a size or disk figure that its broker has failed to update."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.widgets.text.cells import TextRun, Tone

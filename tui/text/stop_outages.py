@@ -1,7 +1,5 @@
 """Describes the unavoidable outages of a safe-to-stop verdict, for the console and `ktui broker safe-to-stop`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.brokers.safe_to_stop.model import StopAnswer, StopVerdict

@@ -1,7 +1,5 @@
 """Describes the reasons that a broker or controller is not safe to stop."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 

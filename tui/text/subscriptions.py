@@ -1,7 +1,5 @@
 """Formats what a group's member subscribes to."""
 
-from __future__ import annotations
-
 from ktui.adapters.groups.model import Member
 
 

@@ -1,7 +1,5 @@
 """Formats timestamps in local time or UTC."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from typing import Final

@@ -1,7 +1,5 @@
 """The wording of a topic review's findings, for both the console and the command line. It is not sanitised."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import UTC
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Formats the totals of several topics."""
 
-from __future__ import annotations
-
 from ktui.lower_bound import LowerBound
 from ktui.tui.text.formats import UNKNOWN, size
 

@@ -1,7 +1,5 @@
 """The words for a change in a topic's traffic. They inform, so they never take the tone of a warning."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,18 +1,14 @@
 """The wording of open transactions that the console, the command line and alerts share."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import suggest
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.transactions.model import PartitionTransaction
+lazy from ktui.adapters.transactions.model import PartitionTransaction
 
 _MAX_NAMED_GROUPS: Final = 3
 

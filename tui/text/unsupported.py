@@ -1,7 +1,5 @@
 """Lists the data that a server does not offer, which is shown once as a note and not as a failure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The wording of an upgrade report that the command line and the console share."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION
 from ktui.adapters.common.formats import counted
 from ktui.adapters.upgrades.facts import UpgradeFacts

@@ -1,7 +1,5 @@
 """Health indicators, messages for missing data, and the detection of missing permissions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import field
 from typing import Final

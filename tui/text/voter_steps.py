@@ -1,7 +1,5 @@
 """The commands that make a controller a voter again."""
 
-from __future__ import annotations
-
 from ktui.adapters.common.suggestions import suggest
 
 

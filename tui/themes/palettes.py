@@ -6,8 +6,6 @@ and `accent` have no meaning and are used for chart lines and badges. A word or 
 information as the color.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The theme that was last chosen with `:theme`, stored in the state directory."""
 
-from __future__ import annotations
-
 import logging
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Textual's built-in themes, adapted to ktui's color meanings and adjusted for readability on every background."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 from typing import Final

@@ -1,7 +1,5 @@
 """The base application class that applies a theme and limits output to characters that the terminal can display."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual.filter import LineFilter
@@ -16,6 +14,7 @@ from ktui.tui.tty.base_app import BaseApp
 from ktui.tui.tty.charset import Charset
 from ktui.widgets.text.ascii_fallback import AsciiFilter, AsciiScrollBar
 from ktui.widgets.text.ascii_symbols import REPLACED_SYMBOLS
+lazy from ktui.tui.themes.textual_themes import adapt_textual_theme
 
 
 class ThemedApp[Result](BaseApp[Result]):
@@ -42,8 +41,6 @@ class ThemedApp[Result](BaseApp[Result]):
     def apply_theme(self, theme: str) -> None:
         """Activate one of ktui's themes, or a built-in Textual theme after adapting it."""
         if theme not in OWN_THEMES and theme in BUILTIN_THEMES and not BUILTIN_THEMES[theme].ansi:
-            from ktui.tui.themes.textual_themes import adapt_textual_theme
-
             self.register_theme(adapt_textual_theme(theme))
         self.theme = theme
 

@@ -19,6 +19,7 @@ from ktui.tui.tty.size import ignore_size_variables
 from ktui.tui.tty.tmux import copy_through_tmux
 from ktui.widgets.output.ordered_keys import InputEvent, OrderedKeysApp
 from ktui.widgets.output.pointer import AimedEvent
+lazy from ktui.tui.tty.web_driver import BrowserDriver
 
 if TYPE_CHECKING:
     from ktui.widgets.output.flow_control import FlowControlledApp
@@ -84,8 +85,6 @@ class BaseApp[Result](OrderedKeysApp[Result], FlowControlledApp[Result]):
         """Return ktui's drivers in place of Textual's Linux and web drivers, and any other driver unchanged."""
         driver_class = super().get_driver_class()
         if driver_class.__name__ == "WebDriver":
-            from ktui.tui.tty.web_driver import BrowserDriver
-
             return BrowserDriver
         if driver_class.__name__ != "LinuxDriver":
             return driver_class

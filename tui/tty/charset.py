@@ -1,7 +1,5 @@
 """Detection of the characters that the terminal can display, based on the environment."""
 
-from __future__ import annotations
-
 import codecs
 import os
 from collections.abc import Mapping

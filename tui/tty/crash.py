@@ -1,7 +1,5 @@
 """Crash handling: a short message for the user, and a report that contains no cluster data."""
 
-from __future__ import annotations
-
 import importlib.metadata
 import locale
 import logging

@@ -2,8 +2,6 @@
 check for shutdown.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import termios

@@ -1,7 +1,5 @@
 """Detection of a package that was replaced under a running process, which can then no longer import its modules."""
 
-from __future__ import annotations
-
 import os
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Translation of the keypad's operator keys, which the kitty keyboard protocol reports under names of their own."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual import events

@@ -1,7 +1,5 @@
 """The size of the terminal that the console draws on."""
 
-from __future__ import annotations
-
 import os
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The splash frame, which is drawn without Textual and stays visible while Textual and the screens load."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

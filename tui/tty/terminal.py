@@ -1,7 +1,5 @@
 """Terminal capability checks, setup, restoration and process exit. This module does not import Textual."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os
@@ -16,6 +14,7 @@ from ktui.adapters.common.exit_hooks import run_exit_hooks
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 from ktui.adapters.common.partial_files import remove_partial_files
 from ktui.adapters.common.running_work import interrupt_running_work, take_interruptions
+lazy from ktui.tui.text.sanitise import safe
 
 HANGUP_CODE: Final = 129
 INTERRUPTED_CODE: Final = 130
@@ -225,7 +224,6 @@ def _report_interruptions() -> bool:
     """Print the work that was cut short, and return whether there was any."""
     if not (interruptions := take_interruptions()):
         return False
-    from ktui.tui.text.sanitise import safe
 
     for title, progress, message in interruptions:
         write_line(f"ktui: {safe(f'{title}. {progress}'.strip())}\nktui: {safe(message)}")

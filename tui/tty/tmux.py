@@ -1,11 +1,10 @@
 """Copying inside tmux, which by default ignores the clipboard sequence (OSC 52) of the programs that it runs."""
 
-from __future__ import annotations
-
 import os
 import threading
 from contextlib import suppress
 from typing import Final
+lazy import subprocess
 
 _TIMEOUT_S: Final = 2.0
 
@@ -17,8 +16,6 @@ def copy_through_tmux(text: str) -> None:
 
 
 def _load_buffer(data: bytes) -> None:
-    import subprocess
-
     # Before tmux 3.2, there is no -w, so only the paste buffer can be set.
     for options in (("-w",), ()):
         with suppress(OSError, subprocess.SubprocessError):

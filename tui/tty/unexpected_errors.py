@@ -1,7 +1,5 @@
 """Handling of unexpected errors, which are logged and shown as a notification while the console keeps running."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import threading
@@ -13,7 +11,7 @@ from ktui.tui.tty.installation import REPLACED_MESSAGE, was_replaced
 
 log = logging.getLogger("ktui")
 
-Notifier = Callable[[str], None]
+type Notifier = Callable[[str], None]
 
 
 def log_unexpected_error(error: BaseException, where: str) -> str:

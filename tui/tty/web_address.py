@@ -1,7 +1,5 @@
 """The message for a new address in the web view. It is apart from the driver, which only that view loads."""
 
-from __future__ import annotations
-
 from textual.message import Message
 
 

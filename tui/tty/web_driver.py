@@ -1,7 +1,5 @@
 """The driver of a visitor's console, which also receives the browser's Back and Forward."""
 
-from __future__ import annotations
-
 from textual.drivers.web_driver import WebDriver
 
 from ktui.tui.tty.web_address import AddressChanged

@@ -1,7 +1,5 @@
 """The lines that show a running balance's progress, or offer to resume an unfinished one."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from typing import Final
@@ -15,6 +13,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
+lazy from ktui.adapters.changes.reassignments.batched.journal import journal_path
 
 _CHECK_INTERVAL_S: Final = 5.0
 
@@ -82,6 +81,4 @@ class BalanceBanner(LinesPanel):
 
 def _has_journal(cluster_id: str) -> bool:
     """Return whether a balance of this cluster is saved. The imports are kept off the UI thread."""
-    from ktui.adapters.changes.reassignments.batched.journal import journal_path
-
     return journal_path(default_state_directory(), cluster_id).exists()

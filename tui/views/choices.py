@@ -1,7 +1,5 @@
 """The targets of a topic's key on a row that leads to several topics, such as a broker, a group or a problem."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The base class for table views that show the details of the selected row below the table."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Limits a constantly changing screen to about ten redraws per second, or fewer on a busy machine."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The per-screen help text, and legend entries that several screens share."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.frozen import frozen

@@ -1,7 +1,5 @@
 """Selects the key hints for the bar at the bottom of the screen."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 

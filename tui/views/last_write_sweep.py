@@ -1,10 +1,8 @@
 """Reads the last write time of every idle topic in a list, a few at a time, so that the list can be sorted by it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widget import Widget
 
@@ -12,9 +10,9 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import NotSupportedError
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.periodic_reader import PeriodicReader
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.polling.last_writes import MAX_BATCH_PARTITIONS, fetch_last_writes
+lazy from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
 
 BUDGET_SHARE: Final = 0.15
 """The fraction of the profile's traffic budget to use. The sampling of idle topics gives up the same amount."""
@@ -26,7 +24,7 @@ RETRY_S: Final = 60.0
 RESPONSE_TIMEOUT_S: Final = 5.0
 _DURATION_FACTOR: Final = 4.0
 
-LastWriteTimes = Mapping[str, int | None]
+type LastWriteTimes = Mapping[str, int | None]
 
 
 class LastWriteSweep:
@@ -71,8 +69,6 @@ class LastWriteSweep:
 
     async def _fetch_next(self, cluster: LiveCluster) -> LastWriteTimes:
         """Fetch the last writes of as many due topics as one period's budget allows. Runs on the feed's thread."""
-        from ktui.adapters.polling.last_writes import fetch_last_writes
-
         now = self._state.monotonic()
         bytes_per_s = cluster.target.rates_bytes_per_s * BUDGET_SHARE
         batch, cost_bytes = _take_within(self._due_topics(now), bytes_per_s * PERIOD_S)
@@ -98,9 +94,6 @@ def _take_within(topics: Iterable[Topic], budget_bytes: float) -> tuple[list[Top
 
     At least one topic is returned if there is any, even if it exceeds the budget.
     """
-    from ktui.adapters.polling.last_writes import MAX_BATCH_PARTITIONS
-    from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
-
     taken = list[Topic]()
     total_bytes = 0
     partitions = 0

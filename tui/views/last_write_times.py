@@ -1,7 +1,5 @@
 """The known last write times of topics, and their table cells."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from typing import Final

@@ -1,10 +1,8 @@
 """Polls the time of the last write for the visible topics that are idle."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widget import Widget
 
@@ -14,9 +12,8 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.last_write_sweep import RESPONSE_TIMEOUT_S, LastWriteSweep
 from ktui.tui.views.last_write_times import LastWrites
 from ktui.tui.views.periodic_reader import PeriodicReader
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.polling.last_writes import fetch_last_writes
 
 PERIOD_S: Final = 60.0
 MIN_INTERVAL_S: Final = 10.0
@@ -115,8 +112,6 @@ class LastWriteReader:
 
     async def _fetch_pending(self, cluster: LiveCluster) -> Mapping[str, int | None]:
         """Fetch the last write times of the pending topics, or of all idle topics if none is pending."""
-        from ktui.adapters.polling.last_writes import fetch_last_writes
-
         known = self._state.newest.topics
         names = self._pending or self._idle
         self._pending = frozenset()

@@ -1,7 +1,5 @@
 """The Textual messages that views and background tasks post to the application."""
 
-from __future__ import annotations
-
 from textual.message import Message
 
 from ktui.tui.actions.page_stack import Location

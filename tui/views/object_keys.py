@@ -4,8 +4,6 @@ A key applies to the row's object, or else to its nearest parent that has the ke
 group, which is the last parent, the key of a tab switches to that tab.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
@@ -20,6 +18,8 @@ from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.resources.page_tabs import tab_commands
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.subject import CLUSTER, Kind, Ref, Subject
+lazy from ktui.adapters.cluster.leaderless import has_electable_replica
+lazy from ktui.adapters.cluster.model import BrokerState
 
 KEYS: Final[Mapping[Kind, Mapping[str, str]]] = {
     Kind.TOPIC: {
@@ -193,9 +193,6 @@ def why_unavailable(command: str, state: ConsoleState, topic: str | None) -> str
 
 def _lacks_replica_to_elect(state: ConsoleState, topic: str | None) -> bool:
     """Return whether the topic, or else the cluster, has offline partitions, but none with a running replica."""
-    from ktui.adapters.cluster.leaderless import has_electable_replica
-    from ktui.adapters.cluster.model import BrokerState
-
     scope = state.snapshot.topics.get(topic or "") or state.snapshot.topics
     up = {broker.id for broker in state.snapshot.brokers if broker.state is BrokerState.UP}
     return bool(scope.health.offline and up) and not has_electable_replica(scope, up)

@@ -1,7 +1,5 @@
 """The tab line and the tab keys of the views that make up a broker's or a group's page."""
 
-from __future__ import annotations
-
 from functools import cached_property
 
 from textual.app import ComposeResult

@@ -1,18 +1,13 @@
 """The container that creates views on demand and shows one at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
 
 from textual.containers import Vertical
 
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME
 from ktui.tui.console.state import ConsoleState
-
-if TYPE_CHECKING:
-    from ktui.tui.views.view import View
+lazy from ktui.tui.views.view import View
 
 
 def load_view_class(screen: str, *, is_choice: bool = False) -> type[View]:

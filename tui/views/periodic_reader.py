@@ -1,12 +1,10 @@
 """Repeats a request on the feed's thread for as long as a view needs its result."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widget import Widget
 
@@ -15,9 +13,7 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.tui.console.state import ConsoleState
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 MAX_RETRY_INTERVAL_S: Final = 10.0
 """The longest wait before a failed request is retried, regardless of its normal period."""

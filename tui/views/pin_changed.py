@@ -1,7 +1,5 @@
 """The message that makes the application redraw the pinned tail."""
 
-from __future__ import annotations
-
 from textual.message import Message
 
 

@@ -1,7 +1,5 @@
 """The list of all screens, which appears above the empty command line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The history behind the small throughput charts of the Overview and Topics."""
 
-from __future__ import annotations
-
 from ktui.adapters.rates.frames import TIERS
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.cells.rate_sparklines import span_s

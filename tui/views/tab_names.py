@@ -1,7 +1,5 @@
 """Formats the names in a tab line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ktui.widgets.text.cells import Line, TextRun, Tone

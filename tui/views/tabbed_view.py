@@ -1,7 +1,5 @@
 """The base class for screens that describe a single resource in several tabs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final

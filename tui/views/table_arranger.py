@@ -1,7 +1,5 @@
 """Keeps one table sorted and filtered by the contents of its cells while its view replaces the rows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from operator import attrgetter
 from typing import Final

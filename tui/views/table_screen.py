@@ -1,7 +1,5 @@
 """The base class of every screen that shows a table. It provides sorting, filtering, marking and export."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Hashable, Sequence
 from pathlib import Path
@@ -35,6 +33,8 @@ from ktui.tui.views.view import View
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, plain
+lazy from ktui.tui.exports.new_files import last_export, track_export
+lazy from ktui.tui.exports.table_file import export_table, tab_separated
 
 MAX_MARKS: Final = 1_000
 """The largest list whose rows can all be marked at once."""
@@ -112,8 +112,6 @@ class TableScreen(View):
 
     def clipboard_text(self) -> str | None:
         """Return the marked rows, or else the selected row, as tab-separated values. Return None if there is none."""
-        from ktui.tui.exports.table_file import tab_separated
-
         table = self.active_table
         if table.cursor_key is None:
             return None
@@ -523,9 +521,6 @@ class TableScreen(View):
 
     async def _export_table(self, path: Path) -> None:
         """Write the table in time slices, and report the result in a notification."""
-        from ktui.tui.exports.new_files import last_export, track_export
-        from ktui.tui.exports.table_file import export_table
-
         if reminder := last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)
         priority = InputPriority(self)

@@ -1,7 +1,5 @@
 """The base class for screens that consist of one sortable, filterable table."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """The tab bar at the top of the console, with a tab and a problem count for each numbered screen."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 

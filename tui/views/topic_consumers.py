@@ -1,7 +1,5 @@
 """Finds the consumers of each topic and their problems in the loaded group and connector data, without any requests."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 

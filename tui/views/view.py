@@ -3,8 +3,6 @@
 The navigation history is formatted as breadcrumbs, such as `Groups › reports › lag causes`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from math import isinf

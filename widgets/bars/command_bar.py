@@ -1,7 +1,5 @@
 """The command line, with completion and history."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import ClassVar
 
@@ -18,7 +16,7 @@ from ktui.widgets.text.fitting import cell_width, text_width
 MAX_HISTORY_LENGTH = 100
 MAX_LISTED_COMPLETIONS = 8
 
-Suggest = Callable[[str], list[str]]
+type Suggest = Callable[[str], list[str]]
 
 
 class _Completions(Note):

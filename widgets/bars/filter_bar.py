@@ -1,7 +1,5 @@
 """The prompt for entering a filter."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """A line of key hints for the current screen."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual.binding import Binding

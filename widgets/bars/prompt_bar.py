@@ -1,7 +1,5 @@
 """The base class for single-line prompts that appear only while the user is typing."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual.app import ComposeResult

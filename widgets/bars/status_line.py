@@ -1,7 +1,5 @@
 """The status line widget."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.widgets.lines.line_widget import LineWidget

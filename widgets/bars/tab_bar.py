@@ -1,7 +1,5 @@
 """A line of tabs that highlights the current tab and shows a badge on each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

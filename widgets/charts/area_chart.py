@@ -1,7 +1,5 @@
 """A filled time-series chart with a value scale, a time axis and event markers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from datetime import tzinfo
 from functools import lru_cache
@@ -17,7 +15,7 @@ from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
-Points = Sequence[tuple[float, float | None]]
+type Points = Sequence[tuple[float, float | None]]
 """Pairs of a Unix timestamp and the value in the second that ends then, oldest first."""
 ROWS_PER_SCALE_MARK: Final = 4
 CELLS_PER_TIME: Final = 14

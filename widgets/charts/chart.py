@@ -1,7 +1,5 @@
 """A time-series chart widget with rate-limited redraws and export to text and SVG."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Tick positions and labels for chart axes, at round numbers and round times."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from datetime import UTC, datetime, timedelta, tzinfo
 from itertools import count, takewhile

@@ -1,7 +1,5 @@
 """The input of a line chart: time series with a title, unit and events."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import KW_ONLY
 from datetime import tzinfo
@@ -13,7 +11,7 @@ from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.charts.sparklines import Values
 
-Polyline = list[tuple[float, float]]
+type Polyline = list[tuple[float, float]]
 """A sequence of (time, value) samples without gaps."""
 
 SHORTEST_SPAN_S: Final = 60.0

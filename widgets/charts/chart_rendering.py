@@ -1,7 +1,5 @@
 """Render a line chart as coloured text: title, legend, event markers, curves and axes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from math import ceil, floor
 from operator import itemgetter
@@ -53,7 +51,7 @@ LEGEND_SYMBOLS: Final = {Glyphs.BLOCKS: "━", Glyphs.ASCII: "*"}
 NO_SAMPLE_TEXT: Final = "no sample"
 _TO_ASCII: Final = str.maketrans("┤│┼└┬┴┘┐┌├─…━┊→≥", "||++++++++-~*:>>")
 
-ChartLine = tuple[InkPiece, ...]
+type ChartLine = tuple[InkPiece, ...]
 
 
 @frozen

@@ -1,7 +1,5 @@
 """Event markers on a chart: a vertical line, with a label beside it if there is space."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import itemgetter
@@ -28,7 +26,7 @@ class EventMarker(NamedTuple):
     of: ChartEvent
 
 
-EventLabels = list[tuple[int, ChartEvent]]
+type EventLabels = list[tuple[int, ChartEvent]]
 """The event labels in one row, each with its start column."""
 
 

@@ -3,8 +3,6 @@
 This is the only module that imports plotext, and it does so on first use.
 """
 
-from __future__ import annotations
-
 import importlib
 import re
 import sys
@@ -21,9 +19,9 @@ from ktui.widgets.charts.chart_axes import AxisTick
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Tone
 
-Ink = Tone | int
+type Ink = Tone | int
 """The colour of a piece of a chart: a tone, or the number of a series."""
-InkPiece = tuple[str, Ink]
+type InkPiece = tuple[str, Ink]
 
 FIRST_COLOUR: Final = 16
 COLOURS: Final = 240

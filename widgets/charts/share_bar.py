@@ -1,7 +1,5 @@
 """A single-line bar that shows a proportion, such as disk usage."""
 
-from __future__ import annotations
-
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _FULL = "━"

@@ -1,7 +1,5 @@
 """Text sparklines with a zero baseline, each in one style: solid bars, or shaded ones for a lower bound."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import KW_ONLY
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Dialogs that confirm an irreversible action by name, or show a notice."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Base classes for dialogs: a centred box that always fits on the screen."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Protocol, runtime_checkable

@@ -1,7 +1,5 @@
 """Lets the inputs hold any text unchanged, and display placeholders for what a terminal must not receive."""
 
-from __future__ import annotations
-
 import re
 from itertools import islice
 from typing import Final

@@ -1,7 +1,5 @@
 """A form dialog that validates while the user types and keeps the input if submission fails."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from typing import ClassVar, Final
@@ -51,7 +49,7 @@ class FormOutcome:
     fields: Sequence[FieldSpec] = ()
 
 
-Submit = Callable[[Values], Awaitable[FormOutcome]]
+type Submit = Callable[[Values], Awaitable[FormOutcome]]
 
 
 class FormScreen(Dialog[dict[str, str] | None]):

@@ -1,7 +1,5 @@
 """Form fields: a label, an input or choice, and a hint or error below it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import KW_ONLY
 from enum import StrEnum

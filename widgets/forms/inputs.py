@@ -1,7 +1,5 @@
 """Form inputs for multi-line text and for choosing among a few values."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """A borderless single-line text input that keeps its text unchanged."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from rich.cells import cell_len

@@ -1,7 +1,5 @@
 """Finds bracketed pastes in terminal input, and recovers the text that was copied."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """A single-line button."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from rich.style import Style

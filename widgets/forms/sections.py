@@ -1,7 +1,5 @@
 """The lines that structure a form: section headings, and the toggle for its advanced fields."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Single-line widgets that repaint only when their appearance changes."""
 
-from __future__ import annotations
-
 from textual.geometry import Region, Size
 from textual.strip import Strip
 from textual.widget import Widget

@@ -1,7 +1,5 @@
 """A scrollable panel of preformatted lines."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Lay out status segments on one line, dropping the least important first. Does not depend on Textual."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import field, replace
 

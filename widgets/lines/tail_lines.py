@@ -1,7 +1,5 @@
 """A widget that follows an endless stream of lines in bounded memory, and can be paused."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Protocol
 
 from textual import events

@@ -1,7 +1,5 @@
 """Terminal cell styles, and the minimal SGR escape sequences to switch between them."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Final, NamedTuple
 

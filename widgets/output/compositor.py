@@ -1,7 +1,5 @@
 """A compositor that renders only the widgets that show on the changed lines."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import cast
 

@@ -3,8 +3,6 @@
 It tracks how much output the terminal has yet to read, and how fast the terminal reads.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from functools import partial

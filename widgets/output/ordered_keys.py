@@ -6,8 +6,6 @@ screen that is still being composed has no focus at all, so keys sent to it are 
 of a double-click would reach a widget that the first is closing.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections import deque

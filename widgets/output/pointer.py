@@ -1,7 +1,5 @@
 """Decides whether a mouse event would still reach what the user aimed at."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from textual import events

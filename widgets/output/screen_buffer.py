@@ -3,8 +3,6 @@
 Each row is modelled cell by cell, to compute the escape sequences that turn one row into another.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import lru_cache

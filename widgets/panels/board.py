@@ -1,7 +1,5 @@
 """A widget that shows several panels and lets the user select and open their rows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from typing import ClassVar, NamedTuple
 
@@ -280,7 +278,7 @@ def _selectables(placed: Sequence[PlacedPanel]) -> Iterator[Selectable]:
                 yield Selectable(content.key, number, Region(x, y + 1 + row, width, 1))
 
 
-Distance = Callable[[Region, Region], tuple[int, int] | None]
+type Distance = Callable[[Region, Region], tuple[int, int] | None]
 
 
 def _distance_below(origin: Region, other: Region) -> tuple[int, int] | None:

@@ -1,7 +1,5 @@
 """The content and position of a dashboard panel, and the text of its borders and rows."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import Final
 

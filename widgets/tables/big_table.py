@@ -1,7 +1,5 @@
 """A virtualised table widget that reads only the visible rows of its model."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import replace
 from typing import ClassVar

@@ -1,7 +1,5 @@
 """Column layout: which columns fit in a table, and how wide each one is."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import pairwise

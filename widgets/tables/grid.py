@@ -1,7 +1,5 @@
 """A table whose cursor selects a single cell."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar
 

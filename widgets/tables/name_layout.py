@@ -1,7 +1,5 @@
 """Widens the columns whose names do not fit, at the expense of optional columns. Sparklines go last."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Labels the names in a table's cells by comparing them with the names in all of its rows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import Final
@@ -14,7 +12,7 @@ from ktui.widgets.text.labels import Labels
 from ktui.widgets.text.name_index import NameIndex
 from ktui.widgets.text.names_in_text import LONG_NAME, shorten_names
 
-NameParts = Sequence[Sequence[str]]
+type NameParts = Sequence[Sequence[str]]
 """A column's names in any order, in one or more parts."""
 
 _MAX_SCANNED_ROWS: Final = 200

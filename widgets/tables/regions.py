@@ -1,7 +1,5 @@
 """Convert line numbers to screen regions for partial refreshes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual.geometry import Region

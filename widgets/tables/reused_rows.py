@@ -1,7 +1,5 @@
 """Keeps a table's rows from one model to the next, so that filtering and sorting build only the new ones."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Divides a table row into cells whose look depends only on their own values, so that they can be cached."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
@@ -21,7 +19,7 @@ _ENOUGH_BESIDE_NOTE: Final = 22
 """The width from which a name is readable although a word is cut."""
 _WORD: Final = re.compile(r"[^\W_]+")
 
-SizedCell = tuple[Line, int, Align, int]
+type SizedCell = tuple[Line, int, Align, int]
 """A cell's runs with their names shortened, its width, its alignment and the gap after it."""
 
 _SELECTED: Final[SizedCell] = ((TextRun(SELECTED_MARK, Tone.MARK),), 1, Align.LEFT, 0)

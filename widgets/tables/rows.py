@@ -1,7 +1,5 @@
 """Table rows, and the models that look them up by index or key."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Protocol
 

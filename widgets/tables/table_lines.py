@@ -1,7 +1,5 @@
 """Format a table's header and rows as text runs. Does not depend on Textual."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
@@ -14,7 +12,7 @@ from ktui.widgets.tables.rows import Row, TupleModel
 from ktui.widgets.text.cells import Align, TextRun, Tone, as_line
 from ktui.widgets.text.fitting import fit, text_width
 
-ClippedNames = Mapping[tuple[int, str], str]
+type ClippedNames = Mapping[tuple[int, str], str]
 """The text to show for each shortened name, by column index and name."""
 NO_CLIPPED_NAMES: Final[ClippedNames] = {}
 

@@ -1,7 +1,5 @@
 """Render a table's header, rows and placeholder text as strips."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

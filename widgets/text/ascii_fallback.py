@@ -1,7 +1,5 @@
 """Draws symbols and scrollbars in ASCII, for terminals without Unicode."""
 
-from __future__ import annotations
-
 from rich.segment import Segment
 from textual.color import Color
 from textual.filter import LineFilter

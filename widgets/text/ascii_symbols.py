@@ -1,7 +1,5 @@
 """One-cell ASCII replacements for the symbols that the application draws. Importing them does not load Textual."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _REPLACEMENTS: Final = {

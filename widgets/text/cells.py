@@ -1,7 +1,5 @@
 """The plain values that widgets draw: text runs with a tone, and table column specs."""
 
-from __future__ import annotations
-
 from dataclasses import KW_ONLY, field
 from enum import StrEnum
 from typing import Final
@@ -65,8 +63,8 @@ class TextRun:
     """The exact value that the text rounds or abbreviates, or None if it is unknown. Tables sort and export it."""
 
 
-Line = tuple[TextRun, ...]
-Cell = TextRun | Line
+type Line = tuple[TextRun, ...]
+type Cell = TextRun | Line
 
 
 @frozen

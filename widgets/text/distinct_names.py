@@ -1,7 +1,5 @@
 """Truncate names so that no two of them look the same."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from ktui.widgets.text.fitting import cut_middle

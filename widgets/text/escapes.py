@@ -1,7 +1,5 @@
 """Format lines with ANSI escape sequences, for output drawn before Textual starts."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.widgets.text.cells import Line, Tone

@@ -1,7 +1,5 @@
 """Truncate, pad and wrap text by terminal cells instead of characters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from rich.cells import cell_len

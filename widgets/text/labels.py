@@ -4,8 +4,6 @@ A label gets its cells in this order: the characters at which other names branch
 the words around the branches, the rarest of the other words, and the words that all names share.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from functools import cached_property, lru_cache, partial

@@ -1,7 +1,5 @@
 """Finds the places at which a name differs from the other names of a list."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left, bisect_right
 from collections import Counter

@@ -1,7 +1,5 @@
 """Shortens the names within a line of text, so that the facts after them stay visible."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Convert text runs to Textual strips with as few segments as possible."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

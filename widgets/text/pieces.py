@@ -1,12 +1,10 @@
 """Merges neighbouring pieces of styled text that look the same."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from rich.style import Style
 
-Piece = tuple[str, Style]
+type Piece = tuple[str, Style]
 
 
 def merge_pieces(pieces: Iterable[Piece]) -> Iterable[Piece]:

@@ -1,7 +1,5 @@
 """The mapping from tones to styles, expressed in theme variables."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from rich.style import Style

@@ -3,8 +3,6 @@
 The codes come from Kafka's AclOperation, AclPermissionType, ResourceType and PatternType.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

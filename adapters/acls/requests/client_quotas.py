@@ -1,7 +1,5 @@
 """Implements DescribeClientQuotas (48) and AlterClientQuotas (49), for user, client and IP address quotas."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

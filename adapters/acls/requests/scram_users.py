@@ -3,8 +3,6 @@
 Brokers never return salts or keys. The password is never sent either: the broker receives its PBKDF2 hash.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Derives a broker's current latency and load from two readings of its cumulative metrics."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Mapping
 from heapq import nlargest

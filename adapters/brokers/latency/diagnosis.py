@@ -3,8 +3,6 @@
 A delay blames a broker only if its peers are much faster. Exhausted threads and garbage collection need no comparison.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final

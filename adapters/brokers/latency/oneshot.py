@@ -1,7 +1,5 @@
 """Measures the brokers' latency for a command, more often than the console does and only for as long as needed."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

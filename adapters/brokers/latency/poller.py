@@ -1,13 +1,11 @@
 """Probes every broker, and publishes the diagnosis of their response times and metrics."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time
 from collections import defaultdict
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.brokers.latency.activity import ActivityLog
 from ktui.adapters.brokers.latency.diagnosis import diagnose
@@ -20,10 +18,8 @@ from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseEr
 from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.sleep import SleepDetector
-
-if TYPE_CHECKING:
-    from ktui.adapters.rates.exact import BrokerCounters
-    from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
+lazy from ktui.adapters.rates.exact import BrokerCounters
+lazy from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
 
 PERIOD_S: Final = 2.0
 _BROKERS_PER_PERIOD: Final = 30

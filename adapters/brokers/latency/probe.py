@@ -1,7 +1,5 @@
 """Times one ApiVersions request, which passes through a broker's queues and handlers but touches no disk."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Turns a broker that stays slow into a warning."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

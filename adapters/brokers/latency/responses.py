@@ -1,7 +1,5 @@
 """Keeps one broker's response times, and summarises the recent ones against its own past."""
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Measures the lag of the replicas that block a stop, and estimates when they will be in sync."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Metadata does not report them, so they are requested for partitions that would otherwise go offline.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace

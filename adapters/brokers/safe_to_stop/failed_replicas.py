@@ -1,7 +1,5 @@
 """Accounts for replicas in a failed log directory, which neither serve nor catch up until their broker restarts."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from dataclasses import replace

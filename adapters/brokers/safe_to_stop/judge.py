@@ -1,7 +1,5 @@
 """Pure functions that derive the verdicts on stopping nodes from a cluster snapshot."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import chain

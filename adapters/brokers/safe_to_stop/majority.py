@@ -1,7 +1,5 @@
 """Pure code that computes the effect of stopping controllers on the KRaft quorum."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

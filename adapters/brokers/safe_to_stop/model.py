@@ -1,7 +1,5 @@
 """The immutable values that say whether nodes may be stopped. They hold no display text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import Final

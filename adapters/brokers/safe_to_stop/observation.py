@@ -1,7 +1,5 @@
 """Pure functions that derive the inputs of a rolling restart: node states, and problems that no restart explains."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final
 

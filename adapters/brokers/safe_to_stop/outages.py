@@ -1,7 +1,5 @@
 """Decides which of the outages that every restart causes block a stop, and which the user has accepted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A check returns `VERIFIED` only when it has positive evidence. Otherwise it retu
 stop.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Requests that collect the evidence that a snapshot lacks: that no topic is hidden, and that ZooKeeper is up."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Collection, Sequence
@@ -9,7 +7,7 @@ from contextlib import suppress
 from functools import partial
 from itertools import islice
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.brokers.safe_to_stop.model import MissingEvidence
 from ktui.adapters.brokers.safe_to_stop.preconditions import (
@@ -36,9 +34,7 @@ from ktui.adapters.polling.hidden_topics import (
     hidden_topics_message,
     unlisted_names,
 )
-
-if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.source import ZooKeeperSource
+lazy from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 LISTING_MAX_AGE_S: Final = 60.0
 """The time for which a replica listing is reused. In a large cluster, each listing is megabytes."""

@@ -3,8 +3,6 @@
 The state is immutable, and each observation produces a new one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import field, replace
 from enum import StrEnum

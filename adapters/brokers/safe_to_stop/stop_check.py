@@ -4,8 +4,6 @@ A replica counts as in sync only if all brokers agree, because a broker that is 
 ISRs.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from array import array

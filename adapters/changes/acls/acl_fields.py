@@ -3,8 +3,6 @@
 As with kafka-acls, ACLs are given individually or by the role of an application.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -23,7 +21,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.parsing.fields import Field, FieldTimeContext, OneOf, Values, split_single
 
-Operations = Sequence[str]
+type Operations = Sequence[str]
 _OPERATION_NAMES: Final = {
     word.lower(): word for word in (ALL_OPERATIONS, *(member.value for member in AclOperation))
 }

@@ -1,7 +1,5 @@
 """The base classes for creating and deleting ACLs."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial

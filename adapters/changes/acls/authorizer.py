@@ -4,8 +4,6 @@ DescribeConfigs lists `allow.everyone.if.no.acl.found` and `super.users` only if
 value. The rest follows from comparing what the brokers let the caller do with what the ACLs allow.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Fetches, validates and describes ACLs for the operations that create and delete them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import Final

@@ -4,8 +4,6 @@ Where the value of `allow.everyone.if.no.acl.found` is not proven, clients that 
 evidence that it is true. Only super users could do that otherwise.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final

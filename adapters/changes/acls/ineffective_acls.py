@@ -1,7 +1,5 @@
 """Warns about ACLs that Kafka accepts but that match nothing. A Deny ACL of that kind denies nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Predicts whether a change to the ACLs on Cluster locks out the brokers, or the caller who would have to undo it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import product
@@ -15,7 +13,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.formats import first_few
 from ktui.frozen import frozen
 
-_Client = tuple[str, str]
+type _Client = tuple[str, str]
 """A principal and a host. The wildcards stand for those that no ACL names."""
 _REPLICATE: Final = (AclOperation.CLUSTER_ACTION,)
 _UNDO: Final = (AclOperation.ALTER, AclOperation.DESCRIBE)

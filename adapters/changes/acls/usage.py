@@ -1,7 +1,5 @@
 """Finds the topics, groups and transactional IDs that clients use."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Finds the names in a broker change that no broker reads. Kafka stores any name, because a plugin may read it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from difflib import get_close_matches
 from typing import Final

@@ -1,7 +1,5 @@
 """Finds the effective configs that a change gives to each topic, whether it names the topic or a broker."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from ktui.adapters.changes.configs.state import Configs, ConfigState

@@ -1,7 +1,5 @@
 """Collects the harms of a config change, and names the groups that have not read the records that it deletes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Checks the configs of a new topic as a change to an empty one. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

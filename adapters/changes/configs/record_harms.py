@@ -1,7 +1,5 @@
 """Words the records that a config change deletes as harms."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

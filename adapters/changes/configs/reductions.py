@@ -1,7 +1,5 @@
 """Decides from a topic's old and new configs whether it will keep fewer records. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import inf
 from typing import Final, NamedTuple

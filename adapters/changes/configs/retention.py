@@ -3,8 +3,6 @@
 Kafka deletes whole segments, so some of these records survive until their segment is deleted.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import field
@@ -26,8 +24,8 @@ from ktui.frozen import frozen, mutable
 
 MAX_COUNTED_PARTITIONS: Final = 10_000
 """Each lookup by time reads a broker's disk, and a broker default can reach every partition."""
-_Ranges = Mapping[TopicPartition, OffsetRange]
-_Numbers = Mapping[TopicPartition, int]
+type _Ranges = Mapping[TopicPartition, OffsetRange]
+type _Numbers = Mapping[TopicPartition, int]
 
 
 @frozen

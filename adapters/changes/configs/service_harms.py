@@ -1,7 +1,5 @@
 """Finds the config changes that stop writes, cut off clients, or lose records other than by retention. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads the configs that a change replaces, and the values that take their place."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from ktui.adapters.changes.inherited_configs import read_inherited

@@ -1,7 +1,5 @@
 """Finds the limits that are harmful whatever a topic holds now, most of which are numbers in the wrong unit."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 

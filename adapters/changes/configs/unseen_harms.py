@@ -3,8 +3,6 @@
 Each check assumes the worst for what is missing. If even that is harmless, so is the change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Warns about the risks of a config change that are not harms, because they cannot be measured or have not struck."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final

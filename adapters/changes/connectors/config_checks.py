@@ -1,7 +1,5 @@
 """Validates a connector configuration before it is sent, and verifies it afterwards."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
 from ktui.adapters.changes.evidence import Proof
 from ktui.adapters.connectors.configuration import ConfigSecrets, InvalidConnectorConfigError

@@ -4,8 +4,6 @@ Kafka ACLs do not apply to workers. A connector is protected by the guards of it
 belongs to another cluster is refused.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """The base operation for changing a connector's offsets, which workers only allow while it is stopped."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The base operation for changes after which a connector should run. It is polled until its state settles."""
 
-from __future__ import annotations
-
 import time
 from abc import abstractmethod
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The comparison of a plan's dead letters with their originals."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from dataclasses import dataclass, field

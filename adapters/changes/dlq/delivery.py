@@ -1,7 +1,5 @@
 """Writes one batch of dead letters to its target partitions, and reports what happened to each record."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from secrets import token_hex

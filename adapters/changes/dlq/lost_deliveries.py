@@ -1,7 +1,5 @@
 """Finds the dead letters that the journal lists as sent, but that their target topic has lost."""
 
-from __future__ import annotations
-
 import asyncio
 
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -10,7 +8,7 @@ from ktui.adapters.dlq.journal import JournalState
 from ktui.adapters.dlq.receipts import Receipt
 from ktui.adapters.dlq.topic_log import TopicAccess, TopicLog
 
-Deliveries = dict[tuple[str, RecordId], Receipt]
+type Deliveries = dict[tuple[str, RecordId], Receipt]
 
 
 async def find_lost_deliveries(brokers: TopicAccess, sent: JournalState) -> Deliveries:

@@ -3,8 +3,6 @@
 Each affected partition is read once, from its earliest original. While records are sent, the scan continues from there.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

@@ -4,8 +4,6 @@ All runs for a topic share a transactional ID, so its coordinator knows when the
 if that was after a selected dead letter, and the journal does not cover every run.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """Builds the facts and warnings shown in a send-back plan."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import Final

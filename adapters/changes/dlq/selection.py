@@ -1,7 +1,5 @@
 """Selects the dead letters to send back, builds the records to produce, and explains why others are skipped."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter, defaultdict

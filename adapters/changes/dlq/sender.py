@@ -3,8 +3,6 @@
 The dead-letter topic is watched for the return of each trial record.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """Describes the topics that dead letters are sent back to, and chooses each record's partition."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field, replace

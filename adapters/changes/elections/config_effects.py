@@ -5,8 +5,6 @@ leaders of the topic, or of all topics (`ConfigurationControlManager.createClear
 offline partition has an empty ISR, so nothing then records which replica has its data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Predicts which replica an unclean election makes the leader, and how many records that loses at least."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Describes the forecast and the result of an unclean leader election."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Detects leaders that Metadata still lists although they are down, as it does while there is no controller."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 

@@ -1,7 +1,5 @@
 """Reads what an unclean election depends on: the live replicas, their end offsets and the committed offsets."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace

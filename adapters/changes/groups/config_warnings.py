@@ -1,7 +1,5 @@
 """Warns about group configs that Kafka accepts, but that will have no effect."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Finds and describes a consumer group before a change, and sends requests to its coordinator."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress

@@ -4,8 +4,6 @@ A line is `topic,partition,offset`, preceded by the group's name if the file cov
 is defined by `ConsumerGroupCommand.parseResetPlan` and `CsvUtils`.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -1,7 +1,5 @@
 """The base classes for resetting and deleting a group's committed offsets."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Collection, Mapping
 from dataclasses import field

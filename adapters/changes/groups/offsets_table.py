@@ -1,7 +1,5 @@
 """Finds the separator and the columns of an offset file, once for the whole file, and yields its rows."""
 
-from __future__ import annotations
-
 import contextlib
 import csv
 import io

@@ -1,7 +1,5 @@
 """Reads offsets and records from partition leaders to plan an offset reset."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import tzinfo
 from functools import partial

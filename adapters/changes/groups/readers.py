@@ -1,7 +1,5 @@
 """Warns about a topic's users before a destructive change, with the members and lag of its consumer groups."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -45,7 +43,7 @@ _HIDDEN_GROUPS: Final = (
 _MAX_NAMED_GROUPS: Final = 3
 _MAX_COMMIT_LOGS: Final = 20
 """The maximum number of empty groups whose recent commits are read. Those with the least lag come first."""
-_TopicUse = tuple[tuple[str, ...], Preconditions]
+type _TopicUse = tuple[tuple[str, ...], Preconditions]
 
 
 @frozen

@@ -1,7 +1,5 @@
 """Detects clients that commit for an empty group: MirrorMaker, and consumers that assign partitions, as Flink does."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """The change that resets a group's offsets, and its input fields."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import field

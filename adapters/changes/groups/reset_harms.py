@@ -1,7 +1,5 @@
 """The harms of an offset reset: a target past the end, and a consumer that would overwrite the new offsets."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

@@ -4,8 +4,6 @@ A start offset is stored with the first acknowledgement and can trail the later 
 where the group is. Only the coordinator's lag counts the acknowledged records that follow it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Warns that resetting the offsets of a Kafka Streams application does not reset its state."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.changes.groups.coordinators import CurrentGroup

@@ -4,8 +4,6 @@ The broker accepts a marker for any transaction, and the request names no offset
 the verdict, which is obtained for the plan and again just before the marker is sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial

@@ -3,8 +3,6 @@
 This cannot be undone, and it changes which partition many keys map to.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

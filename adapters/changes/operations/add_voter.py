@@ -1,7 +1,5 @@
 """Makes a controller that observes the metadata log a voter of a dynamic quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Sets and deletes individual configs of a topic, a group, a broker or all brokers, leaving other configs untouched."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from decimal import Decimal
@@ -68,7 +66,7 @@ from ktui.frozen import frozen
 
 UNDO_CAUTION = "(can permanently delete records) "
 """The prefix of undo instructions that, for example, shorten the retention again."""
-_NormalizedValue = tuple[str | Decimal, ...] | None
+type _NormalizedValue = tuple[str | Decimal, ...] | None
 """A config value as normalized by `normalize_config_value`, or None if the value is inherited."""
 
 

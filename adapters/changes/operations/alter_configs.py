@@ -1,7 +1,5 @@
 """Applies the same config change to several topics, with one request per batch, and reports the outcome for each."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

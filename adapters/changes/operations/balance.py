@@ -4,8 +4,6 @@ The planner (`partitions/`) runs on a thread. Applying the plan hands its moves 
 journal lets another process resume or cancel them. `tui/text/disk_chart.py` draws any plan that sets `disks`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable, Collection, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Abandons a disk balance: cancels its moves in progress and removes its throttles. Finished moves stay."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from functools import partial
 

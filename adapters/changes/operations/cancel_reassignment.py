@@ -1,7 +1,5 @@
 """Cancels running reassignments, which returns the partitions to their original brokers."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import field, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Removes a replication throttle that a reassignment left behind."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Creates ACLs and waits until a broker reports them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from ktui.adapters.acls.hosts import supports_cidr

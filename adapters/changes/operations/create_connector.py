@@ -1,7 +1,5 @@
 """Creates a connector from a complete configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

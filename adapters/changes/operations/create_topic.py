@@ -1,7 +1,5 @@
 """Creates a topic, unless its name is taken, and waits until every partition has a leader."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace

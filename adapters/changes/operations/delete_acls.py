@@ -1,7 +1,5 @@
 """Deletes exactly the named ACLs and waits until a broker no longer reports them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 

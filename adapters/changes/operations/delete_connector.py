@@ -1,7 +1,5 @@
 """Deletes a connector and its configuration."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import (
     CONFIRM_BY_NAME,

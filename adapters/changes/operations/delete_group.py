@@ -1,7 +1,5 @@
 """Deletes a group and all its committed offsets. The group must have no members."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from functools import partial

@@ -2,8 +2,6 @@
 those topics. A share group must be empty.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import partial

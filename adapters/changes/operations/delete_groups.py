@@ -4,8 +4,6 @@ Nothing is sent unless all groups pass their checks. Each is checked again just 
 it fails then.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping
 from functools import partial

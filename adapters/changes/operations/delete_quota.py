@@ -1,7 +1,5 @@
 """Deletes all or some of the quotas of a user, client ID or IP address."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Deletes a topic's oldest records, up to an offset or a timestamp. Requests go to each partition's leader."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from datetime import UTC, tzinfo
@@ -256,7 +254,7 @@ class _NoResponse:
     cause: FailureCause | None = None
 
 
-_PartitionResults = dict[int, DeletedRecords | _NoResponse]
+type _PartitionResults = dict[int, DeletedRecords | _NoResponse]
 """The result for each partition, by partition index."""
 
 
@@ -295,7 +293,7 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
     return ChangeEvidence(lost, True, done=text)
 
 
-_Bounds = dict[int, tuple[int, int, int]]
+type _Bounds = dict[int, tuple[int, int, int]]
 """The log start offset, the first offset to keep and the end offset of each partition."""
 
 

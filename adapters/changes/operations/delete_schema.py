@@ -3,8 +3,6 @@
 Confluent's registry only permanently deletes schemas that are already soft-deleted, so that takes two requests.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator, Mapping, Sequence

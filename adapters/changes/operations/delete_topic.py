@@ -3,8 +3,6 @@
 The topic's definition is saved first. The topic is deleted by ID if the cluster supports topic IDs.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping, Sequence
@@ -57,6 +55,7 @@ from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.last_attempt import LastAttempt
 from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.shell_words import Positional
+lazy from ktui.adapters.changes.backups import back_up_first, plan_backup
 
 LATE_WRITE_WARNING = (
     "ktui checks for new records just before deleting. A record written after that check would be lost."
@@ -64,7 +63,7 @@ LATE_WRITE_WARNING = (
 _RECENT_WRITE_MS: Final = 60_000
 _REMEMBERED_S: Final = 600
 _REASSIGNMENTS_TIMEOUT_S: Final = 5.0
-_Ranges = dict[int, OffsetRange]
+type _Ranges = dict[int, OffsetRange]
 
 _STALLED_TIMEOUT_S: Final = 3.0
 
@@ -281,8 +280,6 @@ def _with_backup(
     configs: Mapping[str, str] | Unread,
 ) -> PlanDraft:
     """Add a backup to the draft of a deletion."""
-    from ktui.adapters.changes.backups import plan_backup
-
     assert isinstance(draft.change, DeleteTopic)
     assert draft.impact is not None
     backup, refusals = plan_backup(context, topic, directory, draft.impact.size_bytes, configs=configs)
@@ -321,7 +318,6 @@ async def take_planned_backups(context: ApplyContext, changes: Sequence[DeleteTo
     """Run `back_up_first`, whose code is loaded only for a deletion that has a backup."""
     if all(change.backup is None for change in changes):
         return ()
-    from ktui.adapters.changes.backups import back_up_first
 
     return await back_up_first(context, changes)
 

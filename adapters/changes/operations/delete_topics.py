@@ -4,8 +4,6 @@ Each topic is listed in the plan, has its definition saved and is deleted by ID.
 their checks. Each is checked again just before its own request, and is kept if it fails then.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Deletes a SCRAM user, or its credentials for some mechanisms."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 

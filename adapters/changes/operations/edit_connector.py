@@ -1,7 +1,5 @@
 """Sets and removes individual configs of a connector, leaving the others unchanged."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Runs a preferred leader election, which moves leadership to each partition's first replica if it is in sync."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 
@@ -31,7 +29,7 @@ from ktui.frozen import frozen
 
 MAX_ELECTION_PARTITIONS: Final = 10_000
 _MAX_PLAN_LINES: Final = 200
-PartitionsToElect = Mapping[str, tuple[int, ...]]
+type PartitionsToElect = Mapping[str, tuple[int, ...]]
 """Partition indexes, grouped by topic name."""
 PARTITIONS: Final = Field("partitions", "Partitions", metavar="[TOPIC[:P,P]]...", is_many=True, is_here=True)
 

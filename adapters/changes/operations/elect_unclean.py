@@ -1,7 +1,5 @@
 """Runs an unclean leader election, which brings an offline partition back on an out-of-sync replica."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

@@ -7,8 +7,6 @@ Fencing takes a second request after the abort. It is skipped if the application
 transaction, but a restart during that last round trip cannot be seen.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence

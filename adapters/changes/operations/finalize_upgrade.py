@@ -3,8 +3,6 @@
 The controller only checks that every node supports the levels. The upgrade rules also check what they would change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Pauses a connector. Its tasks stay assigned but do no work until it is resumed."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
 from ktui.adapters.connectors.model import PAUSED, Connector

@@ -1,7 +1,5 @@
 """Produces records to an existing topic, as one change with one audit entry regardless of the number of records."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterable, Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

@@ -2,8 +2,6 @@
 completes. All partitions start at once, unless the moves per broker are limited.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

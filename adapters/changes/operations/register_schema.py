@@ -1,7 +1,5 @@
 """Registers a schema as the next version of a subject."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Removes a voter from a dynamic quorum, unless the remaining voters would have no live majority."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import partial

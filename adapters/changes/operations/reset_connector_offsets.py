@@ -1,7 +1,5 @@
 """Deletes all offsets of a stopped connector, so that it starts over when it is resumed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.changes.change import DocumentedChange

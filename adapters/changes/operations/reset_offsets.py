@@ -1,7 +1,5 @@
 """Resets the committed offsets of a group that has no members. The new offset is planned for each partition."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Restarts a failed connector, its failed tasks, or both. Healthy tasks are left alone."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from ktui.adapters.changes.change import DocumentedChange

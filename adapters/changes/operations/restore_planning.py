@@ -1,7 +1,5 @@
 """Plans a restore: chooses the target's configs, and collects every reason to refuse or to warn."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace

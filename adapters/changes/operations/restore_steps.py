@@ -1,7 +1,5 @@
 """Applies a planned restore: creates the topic, writes the records, and then commits the groups' offsets."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

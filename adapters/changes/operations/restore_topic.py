@@ -3,8 +3,6 @@
 The code that reads backups is imported on use, because every change loads the registry of operations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 
@@ -29,6 +27,11 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.adapters.common.parsing.fields import Values
 from ktui.adapters.common.shell_words import Positional
+lazy from ktui.adapters.changes.operations.restore_planning import RestorePlanner
+lazy from ktui.adapters.changes.operations.restore_steps import RestoreRun
+lazy from ktui.adapters.changes.restores.target import require_inactive_group
+lazy from ktui.adapters.topics.backups.file_reader import file_stamp
+lazy from ktui.adapters.topics.backups.verification import verify_backup
 
 
 class RestoreTopicOperation(Operation[RestoreTopic]):
@@ -97,9 +100,6 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         )
 
     async def plan(self, context: PlanContext, change: RestoreTopic) -> PlanDraft:
-        from ktui.adapters.changes.operations.restore_planning import RestorePlanner
-        from ktui.adapters.topics.backups.verification import verify_backup
-
         backup = change.backup or await verify_backup(change.file)
         change = change.with_backup(backup)
         self.check(change)
@@ -126,8 +126,6 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         }
 
     def preconditions(self, change: RestoreTopic) -> Preconditions:
-        from ktui.adapters.changes.restores.target import require_inactive_group
-        from ktui.adapters.topics.backups.file_reader import file_stamp
 
         async def require_same_file(_: BrokerAdmin) -> None:
             if file_stamp(change.file) != stamp:
@@ -148,6 +146,4 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         follower.on_configs_changed(affects_all_topics=False)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: RestoreTopic) -> ChangeEvidence:
-        from ktui.adapters.changes.operations.restore_steps import RestoreRun
-
         return await RestoreRun(context, plan, change).run()

@@ -1,7 +1,5 @@
 """Continues a disk balance from its journal, after ktui was stopped or killed."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import field, replace
 

@@ -1,7 +1,5 @@
 """Resumes a paused or stopped connector from where it left off."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.changes.change import DocumentedChange

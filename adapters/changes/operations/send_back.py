@@ -1,7 +1,5 @@
 """Sends dead letters back to their source topics, as one change with one audit entry regardless of their number."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

@@ -1,7 +1,5 @@
 """Checks what the selected dead letters would do to their target topics."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Sets the compatibility level of one subject, or the global level for all subjects without their own."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 

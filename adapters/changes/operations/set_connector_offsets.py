@@ -1,7 +1,5 @@
 """Sets the offsets from which a stopped connector continues when it is resumed."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

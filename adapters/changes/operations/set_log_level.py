@@ -1,7 +1,5 @@
 """Sets the level of one logger on one broker. `LogLevelTimers` restores a level that has a duration."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractAsyncContextManager
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Sets and removes individual quotas of a user, client ID or IP address."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """Creates a SCRAM user or changes its password."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Iterator
 from dataclasses import field, replace

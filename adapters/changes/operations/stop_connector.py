@@ -1,7 +1,5 @@
 """Stops a connector and shuts down its tasks until it is resumed. Offsets can only be changed in this state."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import (
     CONFIRM_BY_NAME,

@@ -4,8 +4,6 @@ There is no way to know that the broker is really gone: a broker that is startin
 controllers, is not up either. Once unregistered, it does not register again until it is restarted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import partial
 

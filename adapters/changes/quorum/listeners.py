@@ -1,7 +1,5 @@
 """Parses controller listeners, and looks up those of an observer, which DescribeQuorum does not report."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """The base class of the operations that change the voters of a dynamic quorum."""
 
-from __future__ import annotations
-
 import re
 from abc import abstractmethod
 from collections.abc import Awaitable, Mapping

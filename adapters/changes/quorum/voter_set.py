@@ -1,7 +1,5 @@
 """Reads the voters of a dynamic quorum, and finds out which of them are running."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping
 from typing import Final

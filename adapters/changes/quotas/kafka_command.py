@@ -1,7 +1,5 @@
 """Builds the `kafka-configs.sh` command that is equivalent to a quota change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The input fields of quota changes, and conversions between their values and quota entities or limits."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from math import inf
 from typing import Final, cast

@@ -1,7 +1,5 @@
 """The base operation for setting and deleting client quotas, and the text of their plans."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field

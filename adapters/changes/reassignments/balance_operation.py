@@ -1,7 +1,5 @@
 """What starting, resuming and cancelling a disk balance share: permissions, wording and the audit entry."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence

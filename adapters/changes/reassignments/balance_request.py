@@ -1,7 +1,5 @@
 """The input fields of a disk balance, and the limits within which its moves run."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

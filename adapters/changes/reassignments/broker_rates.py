@@ -1,7 +1,5 @@
 """Reads the throttle rates that brokers already have, and describes them in plans and results."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 

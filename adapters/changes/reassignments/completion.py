@@ -1,7 +1,5 @@
 """Waits for submitted reassignments to finish."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Mapping
 from typing import Final
@@ -22,7 +20,7 @@ _POLL_INTERVAL_FACTOR: Final = 5
 """The multiple of the usual poll interval that is used for reassignments, which are slow."""
 _OUTAGE_WAIT_FACTOR: Final = 20
 """The multiple of the usual timeout for which polling continues while reassignments cannot be listed."""
-MisplacedPartitions = Mapping[TopicPartition, Replicas | None]
+type MisplacedPartitions = Mapping[TopicPartition, Replicas | None]
 """The current replicas of partitions that are not on their target brokers, with None for a missing partition."""
 
 

@@ -1,7 +1,5 @@
 """Estimates how much data a reassignment copies to each broker, and whether the disks can hold it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """Reads the current replicas of partitions, and checks that they still match a plan."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin

@@ -1,7 +1,5 @@
 """Checks a reassignment that removes replicas against each topic's `min.insync.replicas`."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 

@@ -4,8 +4,6 @@ Metadata omits those topics, so a plan to drain the broker misses them. Describe
 principal with Describe on the cluster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Reads the layout that the planner needs: every partition's replicas and size, and every broker's disks."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Refuses a reassignment file whose only request is a move between the disks of a broker, which ktui cannot make."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

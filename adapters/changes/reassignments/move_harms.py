@@ -1,7 +1,5 @@
 """The harms of reassignments: a large unthrottled copy, an empty leader, and a cancellation that stops writes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final

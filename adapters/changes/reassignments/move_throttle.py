@@ -1,7 +1,5 @@
 """Sets the replication throttle for one reassignment, and restores the previous configs afterwards."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final

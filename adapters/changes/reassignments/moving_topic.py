@@ -1,7 +1,5 @@
 """Checks whether a topic is being reassigned, which changes how Kafka grows or deletes it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Final

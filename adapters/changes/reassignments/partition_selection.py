@@ -1,7 +1,5 @@
 """Pure functions that select the partitions for an election or reassignment from a cluster snapshot."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -11,9 +9,9 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, can_elect_preferred, partitions
 from ktui.adapters.common.request_errors import kafka_error
 
-RunningReassignments = Mapping[TopicPartition, Reassignment]
+type RunningReassignments = Mapping[TopicPartition, Reassignment]
 """The reassignments in progress, as `fetch_reassignments` returns them."""
-TopicSelection = Collection[str] | Mapping[str, Collection[int]]
+type TopicSelection = Collection[str] | Mapping[str, Collection[int]]
 """Topic names, or a mapping from topic names to the selected partition indexes."""
 
 

@@ -1,7 +1,5 @@
 """Reads the running reassignments and how much data their new replicas have copied."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping
 

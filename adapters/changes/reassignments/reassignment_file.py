@@ -5,8 +5,6 @@ because ktui only moves replicas between brokers. Newer Kafka tools include it i
 save.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Mapping

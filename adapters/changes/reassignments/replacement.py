@@ -4,8 +4,6 @@ A KRaft controller compares the target with all current replicas. If the target 
 that list from the running reassignment (`ReplicationControlManager.changePartitionReassignment`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from itertools import groupby
 from operator import itemgetter

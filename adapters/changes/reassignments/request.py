@@ -1,7 +1,5 @@
 """The input fields of a reassignment, and the parsing of partitions and assignments that users type."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
@@ -29,7 +27,7 @@ from ktui.adapters.partitions.model import DEFAULT_LIMIT, ClusterLayout, Placeme
 from ktui.adapters.partitions.replicas import plan_drain, plan_replication_factor
 from ktui.frozen import frozen
 
-ChosenPartitions = dict[str, tuple[int, ...]]
+type ChosenPartitions = dict[str, tuple[int, ...]]
 _MAX_LISTED_TOPICS: Final = 5
 DRAIN_BROKER_LABEL: Final = "drain a broker"
 _FACTOR_LABEL: Final = "change replication factor"

@@ -1,7 +1,5 @@
 """The rollback file that every reassignment saves before it changes anything."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ These are the same four configs that `ReassignPartitionsCommand` uses. See `move
 single reassignment.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import field
@@ -42,7 +40,7 @@ REPLICA_CONFIGS: Final = (LEADER_REPLICAS, FOLLOWER_REPLICAS)
 CLEAR_THROTTLE_COMMAND: Final = SuggestedCommand(
     ("partition", "reassignments", "--clear-throttle"), "clear-throttle", "reassignments"
 )
-ThrottleConfigs = Mapping[str, str | None]
+type ThrottleConfigs = Mapping[str, str | None]
 """Dynamically set configs by name. A value is None if it is set but the broker does not report it (Kafka 2.4)."""
 
 

@@ -4,8 +4,6 @@ A list is read, merged and written as a whole, as `ReassignPartitionsCommand` do
 before 3.3 cannot append to a list that does not exist (`AdminManager.prepareIncrementalConfigs`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Final
 

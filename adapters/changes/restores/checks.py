@@ -1,7 +1,5 @@
 """Decides whether a topic with given configs would accept and keep the records of a backup."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 

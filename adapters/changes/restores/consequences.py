@@ -1,7 +1,5 @@
 """Describes what a restore means for the topic's consumers and for its timestamp type."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Inspects the topic and the groups that a restore would change."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ Kafka ACLs do not apply to a registry. It is protected by the guards of the clus
 the topic that the subject is named after.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind

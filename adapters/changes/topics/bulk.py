@@ -1,7 +1,5 @@
 """The batch size, options and warning format for changes that apply to several topics at once."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Says which topics a change to many has reached, if it ends early."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby
 from typing import Final

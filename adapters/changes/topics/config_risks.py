@@ -4,8 +4,6 @@
 configs that need no warning.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from decimal import Decimal
@@ -33,7 +31,7 @@ _TOPIC_NAMES: Final = {
 }
 """The topic config that inherits each broker config. Other names differ only by the prefix `log.`."""
 
-_Test = Callable[[str | None, str | None], bool]
+type _Test = Callable[[str | None, str | None], bool]
 """A function that says whether going from an old to a new value is risky. None is an unknown value."""
 
 

@@ -1,7 +1,5 @@
 """Words the risks of config values, for a topic that is changed and for one that is created."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads and formats the configs of a topic, a group, a broker or the cluster-wide broker defaults."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace

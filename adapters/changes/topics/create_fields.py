@@ -1,7 +1,5 @@
 """The input fields for creating a topic, and their validation against the cluster's metadata."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

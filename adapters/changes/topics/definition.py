@@ -1,7 +1,5 @@
 """Saves a topic's definition before the topic is deleted, so that it can be recreated without its records."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Reads the JSON file of `kafka-delete-records --offset-json-file`, which `DeleteRecordsCommand` defines."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.topic_names import impossible_name_error

@@ -1,7 +1,5 @@
 """Compares an existing topic with a request to create it. Only what the request specifies counts."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import NamedTuple
 

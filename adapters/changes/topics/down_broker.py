@@ -3,8 +3,6 @@
 Other brokers reject a request for its configs, so only a direct request to the active KRaft controller works.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin

@@ -1,7 +1,5 @@
 """Reads the newest record timestamp of a topic from its leaders."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap

@@ -1,7 +1,5 @@
 """Reads the start and end offsets of partitions from their leaders."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.client import known_values
 from ktui.adapters.client.leaders import LeaderMap

@@ -1,7 +1,5 @@
 """Safeguards for the topic that indexes tiered storage, which brokers do not report as internal."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.changes.guard import GuardName, GuardRefusal

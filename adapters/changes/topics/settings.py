@@ -1,7 +1,5 @@
 """Reads the effective configs that a plan depends on, whether the topic sets or inherits them."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.requests.topic_settings import settings_from_configs

@@ -1,7 +1,5 @@
 """Pure functions that build the warnings shown before a topic is created or deleted."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults

@@ -1,7 +1,5 @@
 """The base operation for setting and deleting SCRAM credentials. Each mechanism has its own request and outcome."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Collection, Mapping
 from functools import partial
@@ -24,7 +22,7 @@ from ktui.adapters.common.parsing.fields import Field, FieldTimeContext
 from ktui.frozen import frozen
 
 MECHANISMS: Final = (SHA_256, SHA_512)
-Iterations = Mapping[str, int]
+type Iterations = Mapping[str, int]
 """The SCRAM iteration count for each mechanism."""
 
 

@@ -1,10 +1,11 @@
 """Reads the fields of an X.509 certificate with `cryptography`, which loads on first use."""
 
-from __future__ import annotations
-
 import warnings
 from functools import lru_cache
 from typing import NamedTuple
+
+lazy from cryptography import x509
+lazy from cryptography.x509.oid import ExtendedKeyUsageOID
 
 
 class CertificateFields(NamedTuple):
@@ -20,9 +21,6 @@ class CertificateFields(NamedTuple):
 @lru_cache(maxsize=64)
 def read_certificate_fields(der: bytes) -> CertificateFields | None:
     """Return the fields of a DER certificate, or None if it cannot be parsed."""
-    from cryptography import x509
-    from cryptography.x509.oid import ExtendedKeyUsageOID
-
     # Old CAs break rules that OpenSSL does not enforce, and a user cannot change them.
     warnings.filterwarnings("ignore", module=__name__)
     client_usages = {ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE}

@@ -3,8 +3,6 @@
 The ssl module reports it only for verified peers, never for the client's own certificate.
 """
 
-from __future__ import annotations
-
 import re
 import ssl
 from datetime import UTC, datetime
@@ -12,6 +10,7 @@ from typing import Final
 
 from ktui.adapters.client.authentication.security import TlsSettings
 from ktui.frozen import frozen
+lazy from ktui.adapters.client.authentication.certificate_fields import read_certificate_fields
 
 _DAY_S: Final = 86_400
 _WARNING_WINDOW_S: Final = 30 * _DAY_S
@@ -71,8 +70,6 @@ class CertificateValidity:
 
 def parse_validity(certificate: bytes) -> CertificateValidity | None:
     """Return the validity period of a DER certificate, or None if it cannot be parsed."""
-    from ktui.adapters.client.authentication.certificate_fields import read_certificate_fields
-
     fields = read_certificate_fields(certificate)
     return None if fields is None else CertificateValidity(fields.begins, fields.ends)
 

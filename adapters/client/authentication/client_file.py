@@ -1,7 +1,5 @@
 """Reads what a client properties file says besides its security settings: its brokers, and what to warn about."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final

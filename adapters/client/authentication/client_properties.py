@@ -3,8 +3,6 @@
 `property_uses.py` accounts for the other properties.
 """
 
-from __future__ import annotations
-
 import re
 import urllib.parse
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 Source: Kafka's `ConfigTransformer` and the classes in `org.apache.kafka.common.config.provider`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping

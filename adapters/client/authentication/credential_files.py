@@ -1,7 +1,5 @@
 """Detects changes to the files that hold credentials: keytabs, token files and assertions."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import urllib.parse

@@ -1,7 +1,5 @@
 """Reloads rejected credentials from their file, since passwords can be rotated while the console is open."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Besides DER, it accepts the indefinite lengths and segmented strings that Bouncy Castle writes into PKCS12 files.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.frozen import frozen

@@ -1,12 +1,11 @@
 """Recognizes files that are mistaken for client properties."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.java_properties import PropertyEntry, read_properties
+lazy from ktui.adapters.common.other_formats import JAAS, PEM
 
 _SERVER_KEYS: Final = frozenset({
     "process.roles", "node.id", "broker.id", "log.dirs", "log.dir", "advertised.listeners",
@@ -24,8 +23,6 @@ def read_client_properties(path: str | Path) -> Mapping[str, PropertyEntry]:
 
 
 def _advice(format_name: str) -> str:
-    from ktui.adapters.common.other_formats import JAAS, PEM
-
     if format_name == PEM:
         return "Name it in ssl.truststore.location or ssl.keystore.location"
     if format_name == JAAS:

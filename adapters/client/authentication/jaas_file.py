@@ -1,7 +1,5 @@
 """Reads JAAS files, including the one that `KAFKA_OPTS` names for Kafka's own scripts."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping, Sequence

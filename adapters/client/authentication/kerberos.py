@@ -1,11 +1,12 @@
 """Kerberos authentication over SASL GSSAPI (RFC 4752). No other module imports gssapi."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Generator
 from functools import partial
 from typing import Any, Final
+
+lazy import gssapi
+lazy from gssapi.raw.misc import GSSError
 
 from ktui.adapters.client.authentication.credential_files import keytab_path
 from ktui.adapters.client.authentication.keytab_tickets import KeytabTickets
@@ -111,8 +112,6 @@ def _load_credentials(credentials: KerberosLogin) -> Any:
 
 def _acquire(principal: str | None, store: dict[Any, Any]) -> Any:
     """Return the GSSAPI credentials of a principal, or of the store's default principal."""
-    import gssapi
-
     name = gssapi.Name(principal, gssapi.NameType.kerberos_principal) if principal else None
     # By default, SPNEGO would try the keytab too, which doubles the failures at the KDC.
     return gssapi.Credentials(
@@ -128,8 +127,6 @@ def _tickets(keytab: str, principal: str | None) -> KeytabTickets:
 
 def _kinit(keytab: str, principal: str | None, cache: str) -> float:
     """Get a ticket into an empty cache, and return its lifetime in seconds. Raises TokenError."""
-    from gssapi.raw.misc import GSSError
-
     try:
         return float(_acquire(principal, {"client_keytab": f"FILE:{keytab}", "ccache": cache}).lifetime)
     except GSSError as error:

@@ -3,8 +3,6 @@
 PEM, JKS and PKCS12 are read directly. For other formats, the error explains how to convert the file.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex
@@ -21,6 +19,12 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.suggestions import unbroken
 from ktui.adapters.common.text_files import decode_text_file, read_bytes
 from ktui.frozen import frozen
+lazy from ktui.adapters.client.authentication.java_stores.model import (
+    KeyPasswordError,
+    PasswordError,
+    StoreError,
+)
+lazy from ktui.adapters.client.authentication.java_stores.reader import client_key, trusted_certificates
 
 _MAX_STORE_BYTES: Final = 16 << 20
 _PEM_BLOCK: Final = re.compile(r"-{5}BEGIN ([A-Z0-9 ]+)-{5}(.*?)-{5}END \1-{5}", re.DOTALL)
@@ -135,13 +139,6 @@ def _read_ca_directory(directory: Path, what: str, options: StoreOptions) -> Loa
 
 def _read_java_store(data: bytes, subject: str, role: StorePurpose, options: StoreOptions) -> LoadedStore:
     """Decode a JKS or PKCS12 store. Raises ConfigError, whose message starts with `subject`."""
-    from ktui.adapters.client.authentication.java_stores.model import (
-        KeyPasswordError,
-        PasswordError,
-        StoreError,
-    )
-    from ktui.adapters.client.authentication.java_stores.reader import client_key, trusted_certificates
-
     password = options.read_password()
     setting = f"{options.prefix}.password"
     try:

@@ -5,8 +5,6 @@ service that shares it. Given a keytab, libkrb5 makes such an attempt for each c
 Connections therefore get only a ticket cache, which is filled here.
 """
 
-from __future__ import annotations
-
 import itertools
 import logging
 import threading

@@ -3,8 +3,6 @@
 Failures on different brokers may count against the same account, which is often locked after a few of them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

@@ -3,12 +3,12 @@
 No other module imports AWS's signer.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import time
 from typing import Final
+
+lazy from aws_msk_iam_sasl_signer import MSKAuthTokenProvider
 
 from ktui.adapters.client.authentication.oauth import FetchedToken, TokenError
 from ktui.adapters.client.authentication.security import AwsLogin
@@ -23,8 +23,6 @@ def generate_msk_token(credentials: AwsLogin, host: str) -> FetchedToken:
 
     Raises TokenError if there is no region or no credentials. Errors from AWS's libraries propagate.
     """
-    from aws_msk_iam_sasl_signer import MSKAuthTokenProvider
-
     region = aws_region(host)
     try:
         if credentials.role:

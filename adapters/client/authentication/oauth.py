@@ -1,7 +1,5 @@
 """The SASL OAUTHBEARER exchange, and the types and errors for its tokens."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Awaitable, Callable
@@ -11,7 +9,7 @@ from ktui.adapters.client.authentication.security import OAuthLogin
 from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.secret import Secret
 
-FetchedToken = tuple[Secret, float]
+type FetchedToken = tuple[Secret, float]
 """A token and its lifetime in seconds."""
 
 

@@ -1,7 +1,5 @@
 """Translates librdkafka's property names to Java's, and rejects settings with framework prefixes or in JSON or YAML."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Accounts for every client property: ktui applies it, knows it to be irrelevant, or reports that it is ignored."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from enum import StrEnum

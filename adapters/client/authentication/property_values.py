@@ -1,7 +1,5 @@
 """Typed access to the values of a client.properties file, with errors that name the file, line and key."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from enum import StrEnum

@@ -3,8 +3,6 @@
 Source: Kafka's `KafkaConfig`, `ChannelBuilders` and `JaasContext`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import socket

@@ -1,7 +1,5 @@
 """Parses the `ssl.*` properties of a client.properties file."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

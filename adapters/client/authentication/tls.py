@@ -1,13 +1,12 @@
 """Builds SSL contexts from TLS settings, whose certificates and keys are already in PEM."""
 
-from __future__ import annotations
-
 import os
 import re
 import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+lazy import tempfile
 
 from ktui.adapters.client.authentication.ciphers import encrypt_private_key
 from ktui.adapters.client.authentication.security import TlsSettings
@@ -97,7 +96,6 @@ def _temporary_key_file(pem: str, password: str) -> Iterator[tuple[str, str]]:
             memory.flush()
             yield str(_DESCRIPTORS / str(memory.fileno())), password
         return
-    import tempfile
 
     pem, password = _with_encrypted_key(pem, password)
     with tempfile.NamedTemporaryFile(prefix="identity-") as file:

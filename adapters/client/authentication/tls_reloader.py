@@ -1,7 +1,5 @@
 """Reloads the client certificate and the truststore after a failed handshake, since both are rotated."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import ssl
@@ -16,7 +14,7 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.backoff import Clock
 from ktui.adapters.common.errors import ConfigError
 
-_Loaded = tuple[TlsSettings, ssl.SSLContext]
+type _Loaded = tuple[TlsSettings, ssl.SSLContext]
 log = logging.getLogger(__name__)
 
 

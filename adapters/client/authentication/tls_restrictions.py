@@ -1,7 +1,5 @@
 """Reads and enforces the properties that restrict TLS: protocol versions, cipher suites and a revocation list."""
 
-from __future__ import annotations
-
 import re
 import ssl
 from collections.abc import Callable, Sequence

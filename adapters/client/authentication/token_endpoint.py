@@ -1,7 +1,5 @@
 """Fetches OAuth tokens from an HTTP token endpoint or from a file."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

@@ -1,7 +1,5 @@
 """Fetches and caches OAUTHBEARER tokens, from an OAuth endpoint or from AWS."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable
@@ -22,6 +20,7 @@ from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.secret import Secret
+lazy from ktui.adapters.client.authentication.token_endpoint import fetch_oauth_token
 
 _CACHED_FRACTION: Final = 0.8
 _FALLBACK_FRACTION: Final = 0.98
@@ -168,9 +167,5 @@ class TokenSource:
     def _fetch(self, host: str) -> FetchedToken:
         """Fetch a new token from the OAuth endpoint or from AWS. This blocks."""
         if isinstance(self._login, OAuthLogin):
-            from ktui.adapters.client.authentication.token_endpoint import (
-                fetch_oauth_token,  # This loads the HTTP stack.
-            )
-
             return fetch_oauth_token(self._login, self._via, self._endpoint_tls_settings)
         return generate_msk_token(self._login, host)

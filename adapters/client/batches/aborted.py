@@ -1,7 +1,5 @@
 """Detection of the batches that belong to aborted transactions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.client.batches.record_batch import RecordBatch

@@ -3,8 +3,6 @@
 aiokafka's builder is not used: it rejects header names that are not UTF-8, and it cannot compress a batch afterwards.
 """
 
-from __future__ import annotations
-
 import struct
 import sys
 import time
@@ -28,7 +26,7 @@ _NULL: Final = b"\x01"
 _NO_ATTRIBUTES: Final = b"\0"
 _NO_HEADERS: Final = b"\0"
 _CACHED_VARINTS: Final = 1 << 15
-Headers = tuple[tuple[str, bytes | None], ...]
+type Headers = tuple[tuple[str, bytes | None], ...]
 
 
 class _Varints(dict[int, bytes]):

@@ -1,7 +1,5 @@
 """Decodes the records of a batch with aiokafka's compiled reader, and detects schema IDs without decoding."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from functools import cache

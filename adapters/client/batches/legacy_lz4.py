@@ -4,8 +4,6 @@ Kafka included the frame's magic number in the checksum (KAFKA-3160, `KafkaLZ4Bl
 corrected, the frame is standard LZ4.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.protocol.compression import LZ4, decompress

@@ -1,7 +1,5 @@
 """Reads transaction markers."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.batches.compiled_reader import iter_record_chunks

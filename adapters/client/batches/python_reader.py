@@ -3,8 +3,6 @@
 Source: DefaultRecord.java.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Sources: DefaultRecordBatch.java (magic 2), LegacyRecord.java (magic 0 and 1).
 """
 
-from __future__ import annotations
-
 import struct
 from typing import Final, NamedTuple
 

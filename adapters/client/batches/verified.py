@@ -4,8 +4,6 @@ A batch's checksum covers everything from its attributes on. A wrong length or m
 base offset can only be compared with those of the neighbouring batches, and nothing verifies the leader epoch.
 """
 
-from __future__ import annotations
-
 import re
 import struct
 import zlib
@@ -18,6 +16,7 @@ from crc32c import crc32c
 
 from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, RecordBatch, parse_batches
 from ktui.adapters.common.errors import AdapterError
+lazy from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 
 _HEADER: Final = struct.Struct(">qiibIhi8xqq6xi")
 """Offset, length, leader epoch, magic, CRC, attributes, last offset delta, maximum timestamp, producer ID and count."""
@@ -157,9 +156,6 @@ def _legacy_message(data: bytes, position: int, end: int) -> RecordBatch | None:
 
 def _with_inner_offsets(data: bytes, wrapper: RecordBatch) -> RecordBatch | None:
     """Add the base offset to a compressed legacy message, whose header has only the last offset."""
-    # Loading the record decoder is slow, and most commands never need it.
-    from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
-
     try:
         spans = [(chunk[0].offset, chunk[-1].offset) for chunk in iter_record_chunks(data, wrapper)]
     except AdapterError:

@@ -5,8 +5,6 @@ be ordered. ISRs are ignored because they change without a new leader epoch, and
 Kafka-compatible servers name different ones on purpose.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from enum import Flag, auto
 from typing import Final

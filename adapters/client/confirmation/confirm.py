@@ -1,7 +1,5 @@
 """Reads metadata from the usual broker and from witnesses, and steers the pool away from those that are behind."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence

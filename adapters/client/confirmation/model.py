@@ -1,7 +1,5 @@
 """One broker's view of the cluster, and the result of comparing several views."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Turns a Metadata response and its confirmation into topic descriptions and errors."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ktui.adapters.client.confirmation.model import NO_SUCH_TOPIC, Confirmation

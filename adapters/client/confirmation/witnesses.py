@@ -1,7 +1,5 @@
 """Sends one Metadata request to several brokers, without waiting long for those that stay silent."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Iterable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Remembers the addresses that each cluster has advertised, by which a profile's cluster is recognized."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Selects the endpoint for requests that any broker can serve, and falls back to others when it is silent."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

@@ -1,7 +1,5 @@
 """A connection attempt with its own task and time budget. A caller that gives up does not cancel it."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable

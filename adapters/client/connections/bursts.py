@@ -1,7 +1,5 @@
 """Lets a caller pipeline its own concurrent reads on a lane that otherwise sends one request at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

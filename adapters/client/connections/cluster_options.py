@@ -1,7 +1,5 @@
 """The options with which a suggested command reaches the same cluster."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.suggestions import CONNECT_OPTION
 

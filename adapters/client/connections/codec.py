@@ -4,8 +4,6 @@ kio has one module for each API and version, and each is imported on first use. 
 start-up do not need them.
 """
 
-from __future__ import annotations
-
 import io
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import fields
@@ -14,13 +12,19 @@ from functools import lru_cache, partial
 from types import MappingProxyType
 from typing import Any, Final, NamedTuple, get_args
 
+lazy from kio.index import load_request_schema, load_response_schema
+lazy from kio.schema.index import api_key_map, schema_name_map
+lazy from kio.serial import entity_reader, entity_writer
+lazy from kio.serial.errors import SerialError
+
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.plain_messages import WireMessage
 from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
 from ktui.adapters.client.protocol.primitive_types import decoding
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError, VersionMismatchError
+lazy from ktui.adapters.client.protocol.response_check import check_lengths
 
-Fields = Mapping[str, object]
+type Fields = Mapping[str, object]
 """A request's fields under kio's names. Array entries are nested mappings. Each version uses only its own fields."""
 
 
@@ -153,12 +157,6 @@ def _table_codec(api: ApiKey, message: WireMessage, version: int) -> RequestCode
 
 def _kio_codec(api: ApiKey, version: int) -> RequestCodec:
     """Build a codec from kio's schemas for this API version."""
-    from kio.index import load_request_schema, load_response_schema
-    from kio.serial import entity_reader, entity_writer
-    from kio.serial.errors import SerialError
-
-    from ktui.adapters.client.protocol.response_check import check_lengths
-
     request = load_request_schema(api, version)
     response = load_response_schema(api, version)
     _allow_unknown_error_codes(response)
@@ -199,7 +197,6 @@ def _known_versions(api: ApiKey) -> Sequence[int]:
     """Return the versions of an API that ktui can encode, in ascending order."""
     if (plain := MESSAGES_BY_API_KEY.get(api)) is not None:
         return plain.versions
-    from kio.schema.index import api_key_map, schema_name_map
 
     return tuple(sorted(schema_name_map[api_key_map[api]]))
 

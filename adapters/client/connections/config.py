@@ -20,6 +20,8 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.frozen import frozen
+lazy from ktui.adapters.client.authentication.client_properties import read_security
+lazy from ktui.adapters.common.metrics_urls import fill_template
 
 if TYPE_CHECKING:
     from ktui.adapters.common.data_formats import DecoderCommand
@@ -57,7 +59,6 @@ def security_for(given: Security | None, path: str | None) -> Security:
     """Return the settings of the named file, or else the given ones, or else plaintext. Raises ConfigError."""
     if not path:
         return given or PLAINTEXT
-    from ktui.adapters.client.authentication.client_properties import read_security
 
     return read_security(path)
 
@@ -158,8 +159,6 @@ class ConnectionConfig:
 
     def metrics_urls_for(self, hosts: Mapping[int, str | None]) -> dict[int, str]:
         """Return the metrics URL of each of these brokers that has one, given their advertised hosts."""
-        from ktui.adapters.common.metrics_urls import fill_template
-
         template = self.metrics_template
         urls = {
             broker: fill_template(template, broker, host)

@@ -5,8 +5,6 @@ names are resolved in dedicated threads, TLS verifies the name instead of the re
 `FrameReader` receives the responses.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import time
@@ -17,7 +15,7 @@ from contextvars import ContextVar
 from dataclasses import replace
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.authentication.certificate_validity import (
     CertificateValidity,
@@ -67,9 +65,8 @@ from ktui.adapters.common.errors import (
     FailureKind,
     ProtocolError,
 )
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.aiokafka_imports import AIOKafkaConnection
+lazy from ktui.adapters.client.authentication.kerberos import retry_keytab_now
+lazy from ktui.adapters.client.connections.aiokafka_imports import AIOKafkaConnection
 
 __all__ = ["MAX_RESPONSE_BYTES", "Connection", "ConnectionOpener"]
 
@@ -159,8 +156,6 @@ class ConnectionOpener:
         self._rereading.retry_now()
         self._tls_reloader.retry_now()
         if isinstance(self.security.login, KerberosLogin):
-            from ktui.adapters.client.authentication.kerberos import retry_keytab_now
-
             retry_keytab_now(self.security.login)
         if self.tokens is not None:
             self.tokens.retry_now()

@@ -1,7 +1,5 @@
 """Connects a socket by racing the resolved addresses of a host name."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket

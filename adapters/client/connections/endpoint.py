@@ -1,7 +1,5 @@
 """The pool's state for one address: its lanes and its reconnect backoff."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ An asyncio stream appends each chunk to a buffer and then copies the frame out a
 is five times the work, mostly to allocate and free memory.
 """
 
-from __future__ import annotations
-
 import asyncio
 import fcntl
 import socket

@@ -1,7 +1,5 @@
 """The bytes that framing adds to the bodies of requests and responses."""
 
-from __future__ import annotations
-
 from typing import Final
 
 REQUEST_FRAME_BYTES: Final = 18

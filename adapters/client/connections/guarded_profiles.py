@@ -1,16 +1,11 @@
 """Applies the safeguards and masks of a cluster's profiles to a connection that does not name them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import is_loopback
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.advertised_brokers import Advertisement
-    from ktui.adapters.common.guarded_profile import GuardedProfile
+lazy from ktui.adapters.client.connections.advertised_brokers import Advertisement
+lazy from ktui.adapters.common.guarded_profile import GuardedProfile
 
 
 def recognize(target: ConnectionConfig, cluster_id: str | None) -> tuple[GuardedProfile, ...]:

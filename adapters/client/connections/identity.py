@@ -4,8 +4,6 @@ An address proves nothing. A broker that advertises `localhost:9092` sends its c
 their own machine, and a port forward or a reused IP address can lead to another cluster after a reconnection.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from weakref import WeakKeyDictionary
@@ -25,7 +23,7 @@ from ktui.adapters.common.errors import (
     FailureKind,
 )
 
-ReadClusterId = Callable[[Link], Awaitable[str | None]]
+type ReadClusterId = Callable[[Link], Awaitable[str | None]]
 
 
 class ClusterIdentity:

@@ -1,7 +1,5 @@
 """The lanes: separate connections to one node, so that a slow request does not delay a quick one."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

@@ -1,7 +1,5 @@
 """The connection of one lane to one address. It queues requests, and times each from when it is sent."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Iterator, Mapping

@@ -1,13 +1,10 @@
 """`Link`, the interface between requests and connections. It carries any request at any version to one node."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.gate.gate import RequestGate
-    from ktui.adapters.common.addresses import Address
+lazy from ktui.adapters.client.connections.gate.gate import RequestGate
+lazy from ktui.adapters.common.addresses import Address
 
 
 class VersionRange(NamedTuple):

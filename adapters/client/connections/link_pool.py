@@ -9,10 +9,10 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.common.addresses import Address
 from ktui.frozen import frozen
+lazy from ktui.adapters.client.connections.endpoint import Endpoint
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.any_broker import PreferredEndpoints
-    from ktui.adapters.client.connections.endpoint import Endpoint
     from ktui.adapters.client.connections.gate.gate import RequestGate
     from ktui.adapters.client.connections.identity import ClusterIdentity
     from ktui.adapters.client.connections.network_meter import NetworkMeter

@@ -3,8 +3,6 @@
 A request that is sent meanwhile waits in the socket. It would time out, and a change would be applied afterwards.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextvars import ContextVar
 from math import ceil, inf

@@ -1,7 +1,5 @@
 """Measures the network between ktui and a cluster, so that timeouts can tell a distant node from a silent one."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict, deque

@@ -9,8 +9,6 @@ InitProducerId, which is harmless to repeat. `tests/tui/cli/test_round_trips.py`
 trips.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection
 from typing import Final

@@ -1,7 +1,5 @@
 """The pool of connections to a cluster's nodes, with lanes and reconnect backoff for each address."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress

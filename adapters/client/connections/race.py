@@ -1,7 +1,5 @@
 """Races alternative attempts with staggered starts, and keeps the first that succeeds."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Turns the exceptions and unexpected bytes of a failed connection into a short reason and the step that failed."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 import string

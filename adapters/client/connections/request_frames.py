@@ -1,7 +1,5 @@
 """Wraps an encoded request of any API and version for the transport, which returns the response undecoded."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping
 from io import SEEK_CUR, BytesIO

@@ -1,7 +1,5 @@
 """Resolves host names outside the default executor, so that an unresponsive DNS server delays nothing else."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from functools import partial

@@ -3,8 +3,6 @@
 The broker produced the response between those two times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

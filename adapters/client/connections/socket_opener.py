@@ -1,7 +1,5 @@
 """Opens sockets to an address, either directly to each IP address of its host name or through a tunnel."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import time
@@ -23,7 +21,7 @@ _MAX_TUNNEL_DISTANCE_S: Final = 1.0
 _TUNNEL_TIMEOUT_SHARE: Final = 0.9
 """The tunnel's share of the connect timeout, so that a silent tunnel is reported before the time is up."""
 
-SocketAttempt = Callable[[DialProgress], Awaitable[socket.socket]]
+type SocketAttempt = Callable[[DialProgress], Awaitable[socket.socket]]
 """A function that returns a connected socket. Raises OSError or `TunnelConnectError`."""
 
 

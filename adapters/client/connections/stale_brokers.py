@@ -1,7 +1,5 @@
 """The brokers whose metadata must not be believed. Sibling pools share one record of them."""
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Collection, Iterable

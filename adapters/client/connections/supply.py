@@ -1,7 +1,5 @@
 """Provides the lanes of one address with connections, and keeps those that no lane is using."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import field
@@ -21,7 +19,7 @@ from ktui.adapters.common.backoff import ReconnectBackoff
 from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
 from ktui.frozen import mutable
 
-OpenConnection = Callable[[Address, float], Awaitable[Connection]]
+type OpenConnection = Callable[[Address, float], Awaitable[Connection]]
 
 _SHARE_WAIT_ROUND_TRIPS: Final = 2.5
 """How long to wait for a busy connection before opening another, which takes three to seven round trips."""

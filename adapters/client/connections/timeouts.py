@@ -3,19 +3,15 @@
 A request's timeout, plus four round trips, counts from when it is sent, and then from the last bytes received.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.gate.activity import working_time
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.connection import Connection
-    from ktui.adapters.client.connections.network_meter import NetworkMeter
+lazy from ktui.adapters.client.connections.connection import Connection
+lazy from ktui.adapters.client.connections.network_meter import NetworkMeter
 
 RECHECK_S: Final = 0.1
 """How often to check a deadline that is on hold."""

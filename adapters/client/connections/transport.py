@@ -1,7 +1,5 @@
 """The transport under a `Connection`: aiokafka's connection class with custom connecting and reading."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket
@@ -11,7 +9,7 @@ import weakref
 from collections.abc import Awaitable, Callable
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from typing import Any, Final, Protocol
 
 from ktui.adapters.client.authentication.certificate_validity import CertificateValidity, peer_validity
 from ktui.adapters.client.authentication.oauth import OAuthAuthenticator, TokenError, token_expiry
@@ -38,9 +36,7 @@ from ktui.adapters.client.tunnels.tunnel import TunnelError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, Explanation, FailureKind, ProtocolError
 from ktui.adapters.common.secret import Secret
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.authentication.kerberos import KerberosAuthenticator
+lazy from ktui.adapters.client.authentication.kerberos import KerberosAuthenticator
 
 MAX_RESPONSE_BYTES: Final = 256 << 20
 """The maximum size of a response. Metadata for a million partitions is about 45 MB."""
@@ -216,8 +212,6 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     def authenticator_gssapi(self) -> KerberosAuthenticator:
         """Return the authenticator that aiokafka uses for Kerberos."""
-        from ktui.adapters.client.authentication.kerberos import KerberosAuthenticator
-
         credentials = self._connector.security.login
         assert isinstance(credentials, KerberosLogin)
         self.kerberos = KerberosAuthenticator(credentials, self._host)

@@ -1,7 +1,5 @@
 """Classifies each offset of a record set as a record, a marker, an aborted record, compacted or unreadable."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ktui.adapters.client.batches.compiled_reader import iter_record_chunks

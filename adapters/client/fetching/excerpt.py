@@ -1,7 +1,5 @@
 """The stretch of a partition's log that one fetch returned."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Collection
 from typing import Final, NamedTuple

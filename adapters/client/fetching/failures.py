@@ -1,7 +1,5 @@
 """Describes the failures of a read that a damaged log can cause."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode

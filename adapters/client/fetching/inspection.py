@@ -22,8 +22,6 @@ If a read starts in a batch with a wrong offset and the broker returns only that
 its records.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import field
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The verified result of a fetch from one partition."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

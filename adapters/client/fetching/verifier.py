@@ -1,7 +1,5 @@
 """Turns the partitions of a Fetch response into record sets, sending the probes that their inspections need."""
 
-from __future__ import annotations
-
 import asyncio
 from bisect import bisect
 from collections import Counter, defaultdict

@@ -1,12 +1,10 @@
 """The HTTP client, with its rules for credentials and redirects."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Mapping
 from functools import cached_property, partial
 from http import HTTPStatus
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from urllib.parse import urljoin, urlsplit
 
 from ktui import __version__
@@ -15,9 +13,7 @@ from ktui.adapters.client.http.rate_limit import parse_retry_after, rate_limit_f
 from ktui.adapters.client.tunnels.login_gate import CredentialsRejectedError, login_gate_for
 from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.web_address import WebAddress
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.http.transport import Response, Transport
+lazy from ktui.adapters.client.http.transport import Response, Transport
 
 _MAX_RESPONSE_BYTES: Final = 128 << 20
 """The default size limit. It is large because each failed Connect task has a stack trace of several kB."""
@@ -63,8 +59,6 @@ class HttpClient:
 
     @cached_property
     def _transport(self) -> Transport:
-        from ktui.adapters.client.http.transport import Transport
-
         return Transport(
             self._timeout_s, self._via, self._tls, self._max_bytes, self._ca_advice, self._host_check
         )

@@ -1,7 +1,5 @@
 """urllib3's connections, extended with tunnels, a limit on idle time and a deadline for the whole response."""
 
-from __future__ import annotations
-
 import http.client
 import io
 import socket

@@ -1,7 +1,5 @@
 """The error of an HTTP request, and what it says about the request's outcome."""
 
-from __future__ import annotations
-
 import re
 from enum import Enum, auto
 from http import HTTPStatus

@@ -1,7 +1,5 @@
 """Waits for a server that responds with HTTP 429."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import threading
@@ -9,6 +7,7 @@ import time
 from collections.abc import Callable
 from functools import cache
 from typing import Final
+lazy import email.utils
 
 from ktui.adapters.client.http.errors import HttpError, Outcome
 from ktui.adapters.common.backoff import Backoff
@@ -31,8 +30,6 @@ def parse_retry_after(header: str) -> float:
 
 def _seconds_until(date: str) -> float:
     """Return the seconds until an HTTP date. Raises ValueError if the text is not a date."""
-    import email.utils
-
     if (parsed := email.utils.parsedate_tz(date)) is None:
         raise ValueError(date)
     return email.utils.mktime_tz(parsed) - time.time()

@@ -1,7 +1,5 @@
 """Sends one HTTP request with urllib3: directly, through a tunnel or through the environment's proxy."""
 
-from __future__ import annotations
-
 import base64
 import http.client
 import logging

@@ -1,7 +1,5 @@
 """The operations that ACLs allow or deny."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

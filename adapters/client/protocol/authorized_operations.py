@@ -3,8 +3,6 @@
 Bit n stands for the ACL operation with code n.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.protocol.acl_operation import AclOperation

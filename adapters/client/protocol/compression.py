@@ -7,8 +7,6 @@ decompressing. It is never below the true size, and is close to it for the data 
 RFC 8878 (zstd), LZ4 frame format 1.6.2, RFC 1951 (a match of 258 bytes takes two bits).
 """
 
-from __future__ import annotations
-
 import struct
 import zlib
 from collections.abc import Callable, Iterator

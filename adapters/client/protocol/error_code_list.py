@@ -1,7 +1,5 @@
 """The error codes of Kafka's protocol (`Errors.java` of Kafka 4.4)."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Converts the error codes of responses to exceptions with readable messages."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -3,8 +3,6 @@
 kio knows every request, but creating its classes takes a seventh of the time until the first table appears.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
@@ -13,7 +11,7 @@ from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint, uvarint_bytes
 
-Fields = Mapping[str, object]
+type Fields = Mapping[str, object]
 
 
 class WireType(NamedTuple):

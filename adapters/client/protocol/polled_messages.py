@@ -1,7 +1,5 @@
 """Field tables for the requests that are polled, from Kafka's message definitions and with kio's field names."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.protocol.plain_messages import (

@@ -4,8 +4,6 @@ Every reader may raise IndexError, struct.error or ValueError on malformed bytes
 ProtocolError.
 """
 
-from __future__ import annotations
-
 import logging
 import struct
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ kio's reader allocates as many entries as an array claims to have, so an impossi
 process.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import fields
 from functools import lru_cache
@@ -13,7 +11,7 @@ from typing import Any, Final, NamedTuple, get_args, get_origin
 
 from ktui.adapters.client.protocol.primitive_types import log_trailing_bytes, uvarint
 
-Skipper = Callable[[bytes, int], int]
+type Skipper = Callable[[bytes, int], int]
 """A function that takes a value's position and returns the position after it.
 
 It raises IndexError or ValueError if the data ends too early.

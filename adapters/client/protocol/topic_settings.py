@@ -1,7 +1,5 @@
 """The few topic configs that the cluster model stores: their topic-level and broker-level names, and their parsing."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

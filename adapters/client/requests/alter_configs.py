@@ -4,8 +4,6 @@ The controller handles it in either mode. In ZooKeeper mode, a change to one bro
 validates the values against its own (`Admin.incrementalAlterConfigs` does the same).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import IntEnum
 
@@ -25,7 +23,7 @@ class ConfigStep(IntEnum):
     SUBTRACT = 3
 
 
-ConfigSteps = Iterable[tuple[str, ConfigStep, str | None]]
+type ConfigSteps = Iterable[tuple[str, ConfigStep, str | None]]
 
 
 async def alter_configs(

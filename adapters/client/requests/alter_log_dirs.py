@@ -1,7 +1,5 @@
 """AlterReplicaLogDirs (34): chooses the log directories of one broker's replicas, even before they exist."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

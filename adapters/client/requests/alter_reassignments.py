@@ -1,7 +1,5 @@
 """AlterPartitionReassignments (45): starts or cancels partition reassignments. The controller handles it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import timedelta
 
@@ -10,7 +8,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.client.requests.change_result import ChangeResult
 
-NewReplicas = Mapping[str, Mapping[int, tuple[int, ...] | None]]
+type NewReplicas = Mapping[str, Mapping[int, tuple[int, ...] | None]]
 """The target replicas by topic and partition index, preferred leader first. None cancels the reassignment."""
 
 

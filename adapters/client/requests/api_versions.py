@@ -1,7 +1,5 @@
 """ApiVersions (18): the requests that a node supports, and the features of the node and the cluster."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import field

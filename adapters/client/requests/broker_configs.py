@@ -1,7 +1,5 @@
 """DescribeConfigs (32) for a broker."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Reads the topic defaults in a broker's static config, which the metadata log does not contain."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.connections.link import Link

@@ -3,8 +3,6 @@
 Log levels exist only in the broker's memory, so the link must lead to that broker.
 """
 
-from __future__ import annotations
-
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.broker_configs import describe_broker_config_entries

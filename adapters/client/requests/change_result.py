@@ -1,7 +1,5 @@
 """The server's result for one item of a request that changes the cluster."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.client.protocol.error_codes import describe_error_code, error_code_name

@@ -1,7 +1,5 @@
 """Reads the id of a node's cluster with the cheapest request that the node supports."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from ktui.adapters.client.connections.advertised_brokers import AdvertisedBrokers
@@ -17,6 +15,7 @@ from ktui.adapters.client.requests.metadata.header import MetadataHeader, read_h
 from ktui.adapters.client.requests.metadata.layout import metadata_layout
 from ktui.adapters.client.requests.metadata.request import encode_metadata, fetch_metadata
 from ktui.adapters.common.addresses import Address
+lazy from ktui.adapters.client.requests.describe_cluster import read_controller_cluster_id
 
 _FIRST_VERSION_WITH_ID = 2
 _COMMON_VERSION = 4
@@ -31,7 +30,6 @@ async def read_cluster_id(link: Link, advertised: AdvertisedBrokers | None = Non
     """
     if ApiKey.METADATA not in await link.versions():
         # Imported late, because `status` sends its first request before the Metadata decoder is loaded.
-        from ktui.adapters.client.requests.describe_cluster import read_controller_cluster_id
 
         return await read_controller_cluster_id(link) or None
     if not await supports(link, ApiKey.METADATA, _FIRST_VERSION_WITH_ID):

@@ -1,7 +1,5 @@
 """The interface through which topic configs are read without blocking a ZooKeeper-mode broker."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """The config values in a DescribeConfigs (32) response."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import IntEnum, StrEnum
 from typing import Any, Final

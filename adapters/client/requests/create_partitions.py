@@ -1,7 +1,5 @@
 """CreatePartitions (37): adds partitions to one topic. The controller handles it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import timedelta
 

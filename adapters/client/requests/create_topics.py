@@ -1,7 +1,5 @@
 """CreateTopics (19): creates topics. The response has a result for each topic and no top-level error."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import field, replace
 from datetime import timedelta

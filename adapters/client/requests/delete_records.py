@@ -1,7 +1,5 @@
 """DeleteRecords (21): deletes the records before an offset. The partition leaders handle it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import timedelta
 

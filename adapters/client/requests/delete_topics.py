@@ -1,7 +1,5 @@
 """DeleteTopics (20): deletes by topic ID where possible, so that a new topic with the same name is not affected."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import timedelta
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """DescribeCluster (60): lists brokers or controllers. Fenced brokers are included from version 2 (Kafka 4.0)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """DescribeProducers (61): the recent producers of partitions, as tracked by their leader (Kafka 2.8)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 

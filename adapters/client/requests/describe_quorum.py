@@ -1,7 +1,5 @@
 """DescribeQuorum (55): the active controller, which leads the metadata log, and the lag of the other replicas."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """ElectLeaders (43): runs preferred or unclean leader elections. The controller handles it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Final

@@ -1,7 +1,5 @@
 """Sends a Fetch request to one broker: negotiates a version, sends it and decodes the response's envelope."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.client.connections.gate.denials import Denials

@@ -3,8 +3,6 @@
 Source: FetchRequest.json and FetchResponse.json of Kafka 4.4.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from typing import Final, NamedTuple

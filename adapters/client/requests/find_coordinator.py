@@ -1,7 +1,5 @@
 """FindCoordinator (10): the broker that coordinates a group or a transactional ID, even one that is new."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange

@@ -1,7 +1,5 @@
 """DescribeConfigs (32) for a group. A group can have configs before it exists."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange

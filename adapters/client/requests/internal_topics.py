@@ -3,8 +3,6 @@
 Kafka creates these topics on first use. If it cannot, clients only see COORDINATOR_NOT_AVAILABLE and retry forever.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """ListOffsets (2) with MAX_TIMESTAMP: the largest record timestamp of each partition (Kafka 3.0, version 7)."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 

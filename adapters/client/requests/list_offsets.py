@@ -1,7 +1,5 @@
 """ListOffsets (2): the earliest or latest offsets of partitions, or those at a timestamp, from their leader."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Final

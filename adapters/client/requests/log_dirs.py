@@ -4,8 +4,6 @@ The decoder is hand-written and incremental, because a broker may hold tens of t
 DescribeLogDirsResponse.json.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping, Sequence
 from dataclasses import field
@@ -37,7 +35,7 @@ _FIRST_WITH_ERROR: Final = 3
 _FIRST_WITH_VOLUME: Final = 4
 _FIRST_WITH_CORDON: Final = 5
 
-ReplicaSizes = dict[str, dict[int, int]]
+type ReplicaSizes = dict[str, dict[int, int]]
 
 
 @frozen

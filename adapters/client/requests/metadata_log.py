@@ -8,8 +8,6 @@ The field tables are limited to what a client outside the quorum needs. kio woul
 the first request, and copy each response of eight megabytes.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping
 from datetime import timedelta

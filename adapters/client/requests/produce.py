@@ -4,8 +4,6 @@ Kafka 4.0 changed who adds partitions to a transaction and when the epoch increa
 earlier versions, which every broker accepts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import Any, Final, NamedTuple

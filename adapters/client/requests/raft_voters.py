@@ -1,7 +1,5 @@
 """AddRaftVoter (80) and RemoveRaftVoter (81): change the voters of a dynamic KRaft quorum (Kafka 3.9)."""
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64decode
 from collections.abc import Mapping
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """ListPartitionReassignments (46): the partition reassignments in progress."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange

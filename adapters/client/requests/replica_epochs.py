@@ -5,8 +5,6 @@ watermark. But any replica responds to a fetch past its log end with the offset 
 `last_fetched_epoch` ends (KIP-595), and that allows a binary search. No records are transferred.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

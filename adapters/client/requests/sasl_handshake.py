@@ -1,7 +1,5 @@
 """SaslHandshake (17): the SASL mechanisms that a listener offers."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 

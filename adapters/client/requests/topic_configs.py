@@ -1,7 +1,5 @@
 """DescribeConfigs (32) for topics: a few configs of many topics, or all configs of one."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from typing import Final

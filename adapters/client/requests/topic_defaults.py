@@ -3,8 +3,6 @@
 Source: Kafka's `KafkaConfig.extractLogConfigMap` and `ConfigHelper.createTopicConfigEntry`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from contextlib import suppress

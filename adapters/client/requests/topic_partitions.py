@@ -1,7 +1,5 @@
 """DescribeTopicPartitions (75): partitions with their eligible leader replicas (KIP-966; KRaft, Kafka 3.8)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, Final
 

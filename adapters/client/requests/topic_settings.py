@@ -4,8 +4,6 @@ Most topics have identical settings, so the bytes after a topic's name are decod
 afterwards. In ZooKeeper mode, every function here goes through the pool's `ConfigReader`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from collections.abc import Callable, Iterable, Mapping, Sequence

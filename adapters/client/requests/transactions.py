@@ -1,7 +1,5 @@
 """ListTransactions (66) and DescribeTransactions (65): the transactions that one broker coordinates (3.0)."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final

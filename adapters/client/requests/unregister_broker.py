@@ -1,7 +1,5 @@
 """UnregisterBroker (64): removes a broker's registration from a KRaft cluster."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult

@@ -1,7 +1,5 @@
 """UpdateFeatures (57): raises the finalized feature levels of a KRaft cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import timedelta
 from typing import Final

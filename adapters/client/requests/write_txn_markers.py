@@ -1,7 +1,5 @@
 """WriteTxnMarkers (27): the request with which coordinators end transactions, here only to abort one (Kafka 2.8)."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange, supports

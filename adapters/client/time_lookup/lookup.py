@@ -5,8 +5,6 @@ records in question were read. Before Kafka 3.0, figures that are only displayed
 log if reading is impossible or over budget. The backfill of charts and the end offsets of `group why` never read.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial

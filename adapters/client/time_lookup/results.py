@@ -1,7 +1,5 @@
 """The results of a lookup by time."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from enum import Enum, auto
 

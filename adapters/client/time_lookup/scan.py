@@ -4,8 +4,6 @@ A lookup that finds a record proves that all records before it are older than th
 scan probes earlier times to skip most of the log, and reads only the rest.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -25,6 +23,7 @@ from ktui.adapters.client.time_lookup.results import (
 from ktui.adapters.client.types import OffsetAndTimestamp, TopicPartition
 from ktui.adapters.common.errors import AdapterError, ProtocolError
 from ktui.adapters.common.steps import Steps, coalesce_steps, run_steps
+lazy from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 
 MAX_READS: Final = 32
 """The most fetches for one partition. Each follows a probe, and that many probes bisect seven weeks."""
@@ -111,7 +110,6 @@ class Scan:
         if batch.magic > 1 and batch.max_timestamp < self.at_ms:
             yield OffsetAndTimestamp(batch.base_offset, batch.max_timestamp)
             return
-        from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 
         for chunk in iter_record_chunks(data, batch):
             for record in chunk:

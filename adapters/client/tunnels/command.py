@@ -2,8 +2,6 @@
 output.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 import socket

@@ -1,7 +1,5 @@
 """Masks the secrets of a tunnel command in its error output, which reaches logs and alerts."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator, Sequence

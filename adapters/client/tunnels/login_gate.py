@@ -1,7 +1,5 @@
 """Paces authentication from many threads to one server, so that concurrent attempts are not all rejected."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable, Iterable

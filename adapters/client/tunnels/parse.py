@@ -1,7 +1,5 @@
 """Parses the value of `--via` into a tunnel."""
 
-from __future__ import annotations
-
 import urllib.parse
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Tunnels through a proxy: SOCKS5 (RFC 1928 and 1929) and HTTP CONNECT (RFC 9110, 9.3.6)."""
 
-from __future__ import annotations
-
 import base64
 import ipaddress
 import socket

@@ -1,7 +1,5 @@
 """Redacts credentials in the value of `--via`, so that it can be displayed."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

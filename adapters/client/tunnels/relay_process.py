@@ -1,7 +1,5 @@
 """Runs a process that relays one connection over its standard input and output."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import select
@@ -21,7 +19,7 @@ _POLL_INTERVAL_MS: Final = 500
 _MAX_STDERR_BYTES: Final = 4_096
 _MAX_LINE_LENGTH: Final = 200
 
-ExitCallback = Callable[[int, str], None]
+type ExitCallback = Callable[[int, str], None]
 """A callback that receives the exit code (negative for a signal) and the last line of standard error."""
 
 

@@ -1,7 +1,5 @@
 """TCP socket options for both direct and tunnelled connections."""
 
-from __future__ import annotations
-
 import socket
 from typing import Final
 

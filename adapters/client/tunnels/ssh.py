@@ -5,8 +5,6 @@ a private directory. The user's ControlMaster settings are ignored, because a pe
 ktui.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import os

@@ -1,7 +1,5 @@
 """The base class and the error type of all tunnels."""
 
-from __future__ import annotations
-
 import re
 import socket
 import ssl

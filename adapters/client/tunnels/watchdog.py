@@ -5,8 +5,6 @@ kills the remaining processes. A process that exits on its own is unregistered b
 ID.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Predicts when a disk will be full, from samples taken every five minutes over the last hour."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from dataclasses import field, replace
@@ -18,7 +16,7 @@ MIN_HISTORY_S: Final = 1_200.0
 SAMPLE_INTERVAL_S: Final = 300.0
 _HOUR_S: Final = 3_600.0
 
-FreeSpaceSamples = deque[tuple[float, int]]
+type FreeSpaceSamples = deque[tuple[float, int]]
 """The samples of one directory, as pairs of timestamp and free bytes."""
 
 

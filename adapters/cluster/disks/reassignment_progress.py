@@ -1,7 +1,5 @@
 """Detects stalled reassignments by checking whether their new replicas grow on disk."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import field
 from typing import Final

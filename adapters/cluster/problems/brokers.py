@@ -1,7 +1,5 @@
 """Detects an unreachable cluster and brokers that are down, and counts the partitions that each broker affects."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Collects the evidence that an out-of-sync broker is making progress. Only then is waiting good advice."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Set
 from math import inf
 from typing import Final

@@ -1,7 +1,5 @@
 """Attributes the out-of-sync replicas of several topics to the running broker that is lagging or isolated."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace

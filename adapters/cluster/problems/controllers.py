@@ -1,7 +1,5 @@
 """Detects a missing active controller, an unreachable ZooKeeper, and quorum voters that are down or lagging."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Detects brokers that keep leaving the cluster and returning. Between two drops, such a broker looks healthy."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import ceil, inf

@@ -1,7 +1,5 @@
 """Decides what a replica deficit means for clients, for the problem list and for the panels that detail it."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from ktui.adapters.cluster.health import PartitionClass

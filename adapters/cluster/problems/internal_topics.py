@@ -1,7 +1,5 @@
 """Detects internal topics that are missing and cannot be created."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, ClusterSnapshot

@@ -3,8 +3,6 @@
 `Broker.state` is what the cluster says about a broker. The state here adds what ktui has observed itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from enum import StrEnum

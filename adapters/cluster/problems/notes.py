@@ -1,7 +1,5 @@
 """Detects conditions that do no harm yet: single replicas, mixed versions, blocked deletions and leader imbalance."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import lru_cache, partial

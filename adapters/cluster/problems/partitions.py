@@ -1,7 +1,5 @@
 """Detects, topic by topic, unhealthy partitions that no down broker explains."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Determines which KRaft controllers are caught up with the leader's log, and which are lagging."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, QuorumReplica

@@ -4,8 +4,6 @@ Kafka identifies a replica by its node ID and its directory ID. A node that retu
 a new replica. The leader keeps listing the old one: an observer for five minutes, and a voter until it is removed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """Detects reassignments whose new replicas have stopped growing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 

@@ -3,8 +3,6 @@
 The broker looks healthy afterwards, so the problem describes the event and not a current state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from math import inf

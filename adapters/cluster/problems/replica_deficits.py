@@ -3,8 +3,6 @@
 A cluster has few distinct deficits, so two hundred thousand partitions reduce to a few dozen counts.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache

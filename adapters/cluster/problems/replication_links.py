@@ -4,8 +4,6 @@ A missing ISR member shows only that a follower does not keep up with a leader. 
 blame goes to as few brokers as explain all such links.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping, Set
 from typing import Final, NamedTuple

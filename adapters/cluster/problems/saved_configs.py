@@ -1,7 +1,5 @@
 """Marks the problems that rest on a min ISR that a console read a while ago, and cannot refresh."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import inf
 

@@ -1,7 +1,5 @@
 """Finds the topics that stop accepting `acks=all` writes when one broker stops."""
 
-from __future__ import annotations
-
 from typing import Final
 from weakref import WeakKeyDictionary
 

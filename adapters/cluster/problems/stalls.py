@@ -4,8 +4,6 @@ An `acks=all` write waits for the whole ISR, and only a controller can shrink it
 commit nothing until the broker or the controller is back.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from functools import lru_cache

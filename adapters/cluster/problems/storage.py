@@ -1,7 +1,5 @@
 """Detects failed log directories and disks that are nearly full."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -3,8 +3,6 @@
 The partition looks healthy afterwards, so the problem describes the event and not a current state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Final

@@ -1,7 +1,5 @@
 """Turns warnings from sources into problems: expiring certificates and leftover replication throttles."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Final

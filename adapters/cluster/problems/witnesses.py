@@ -1,7 +1,5 @@
 """Decides whether ktui, the controller and its peers each see a broker. In a network partition they disagree."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Reports the brokers whose address leads to another broker."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.model import WRONG_ADDRESS, ClusterSnapshot

@@ -3,8 +3,6 @@
 The rules are the table in `docs/reference/records.md`.
 """
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Formats durations in a form that `parse_duration_ms` accepts."""
 
-from __future__ import annotations
-
 from typing import Final
 
 UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "m"), (1, "s"))

@@ -1,7 +1,5 @@
 """Parses durations such as `90s`, `2 hours` and `1d 12h`."""
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
 from typing import Final

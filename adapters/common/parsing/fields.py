@@ -4,8 +4,6 @@ Both the CLI options and the console's form are generated from these declaration
 way.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY

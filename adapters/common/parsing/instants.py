@@ -1,7 +1,5 @@
 """Reads the times in record fields, which are ISO 8601 text or epoch numbers, as nanoseconds since the epoch."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta, tzinfo
 from decimal import Decimal

@@ -6,8 +6,6 @@ path:  .name  ."any name"  ["any name"]  [0]  [-1]  [] or [*] (every element)  .
 literal: a JSON scalar, a string in single quotes, or an unquoted word
 """
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Final

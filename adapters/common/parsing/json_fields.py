@@ -3,8 +3,6 @@
 `json_field_syntax.py` parses their paths and literals.
 """
 
-from __future__ import annotations
-
 import json
 import operator
 import re
@@ -45,7 +43,7 @@ class RecursiveStep:
     name: str
 
 
-PathStep = str | int | WildcardStep | RecursiveStep
+type PathStep = str | int | WildcardStep | RecursiveStep
 """One step of a path: a field name, an array index (negative from the end), or a step that selects many values."""
 
 
@@ -134,7 +132,7 @@ class FieldRegexMatch:
         return value is not None and safe_search(self.pattern, str(value).lower())
 
 
-Expression = FieldExists | FieldComparison | FieldRegexMatch
+type Expression = FieldExists | FieldComparison | FieldRegexMatch
 
 
 class EvaluationPendingError(Exception):

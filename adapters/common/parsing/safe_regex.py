@@ -5,8 +5,6 @@ hours on a name of forty characters. `re` is used only for searches that are cer
 `regex`, which supports a timeout.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 import threading
@@ -16,10 +14,9 @@ from collections.abc import Sequence
 from functools import lru_cache
 from importlib import import_module
 from math import comb
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    import regex
+lazy import regex
 
 SEARCH_TIMEOUT_S: Final = 0.05
 """The time limit for searching one text."""
@@ -123,8 +120,6 @@ def matches_schema_pattern(source: str, text: str) -> bool:
 
     Raises ValueError if the pattern is invalid or the search times out.
     """
-    import regex
-
     try:
         return _compile_with_regex(source, 0).search(text, timeout=BACKGROUND_TIMEOUT_S) is not None
     except (regex.error, TimeoutError) as error:
@@ -142,6 +137,4 @@ def preload_regex() -> None:
 @lru_cache(maxsize=64)
 def _compile_with_regex(source: str, flags: int) -> regex.Pattern[str]:
     """Compile a pattern with the `regex` module, which supports timeouts, after escaping its literal braces."""
-    import regex  # It is rarely needed and slow to import.
-
     return regex.compile(_LITERAL_BRACE.sub(lambda match: match[1] or r"\{", source), flags & _SHARED_FLAGS)

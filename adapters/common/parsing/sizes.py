@@ -1,7 +1,5 @@
 """Parses sizes such as `500M` and `1.5 GB` (powers of 1,000) or `1 GiB` (powers of 1,024)."""
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
 from typing import Final

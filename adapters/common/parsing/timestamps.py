@@ -4,8 +4,6 @@ A time without a zone is interpreted in the given zone, which is the one used fo
 zone.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo

@@ -1,7 +1,5 @@
 """Rewrites dates and times as people and other programs write them into the ISO form that `timestamps` parses."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

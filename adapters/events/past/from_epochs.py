@@ -4,8 +4,6 @@ ListOffsets by timestamp returns the epoch of the record that it finds. A record
 change of leadership, but neither its time nor its cause.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The past from the metadata log, which has every change with the controller's time."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

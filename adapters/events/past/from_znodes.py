@@ -1,7 +1,5 @@
 """The past from the times of znodes, each of which shows only its last change."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Sequence

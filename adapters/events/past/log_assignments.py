@@ -1,7 +1,5 @@
 """Finds the replicas that reassigned partitions had when a period of the metadata log began."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

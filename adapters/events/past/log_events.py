@@ -1,7 +1,5 @@
 """Turns a range of metadata records into event groups, without knowing the state before it."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Final
 

@@ -3,8 +3,6 @@
 A record has only new values, so a partition's first change in the period lacks the old one.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections import Counter
 from collections.abc import Mapping

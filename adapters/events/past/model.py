@@ -1,7 +1,5 @@
 """The past of a cluster, and the request for it."""
 
-from __future__ import annotations
-
 import threading
 from dataclasses import field
 from enum import StrEnum

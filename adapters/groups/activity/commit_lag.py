@@ -3,8 +3,6 @@
 Its lag alone cannot show that, because the lag of a job that has finished grows too.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from ktui.adapters.groups.activity.progress import REPEATS

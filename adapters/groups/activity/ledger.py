@@ -1,7 +1,5 @@
 """Keeps each group's history until the group is deleted, whatever happens to its cached offsets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from math import inf
 from typing import Final

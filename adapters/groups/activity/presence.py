@@ -1,7 +1,5 @@
 """Follows a group's members from one report to the next. Times are in seconds since the epoch."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from ktui.adapters.groups.health import FAR_BEHIND_S

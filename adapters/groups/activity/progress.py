@@ -3,8 +3,6 @@
 Times are on the owner's clock: `time.monotonic()` in the ledger, and `time.time()` in `group why`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from math import inf

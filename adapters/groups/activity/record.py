@@ -1,7 +1,5 @@
 """The history of one group, including the verdicts that only a commit can end."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from itertools import chain, islice

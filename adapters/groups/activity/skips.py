@@ -4,8 +4,6 @@ Its offset is below the log start for seconds at most, because it resets its pos
 start does not show when records were deleted, so a jump over deleted offsets alone proves no loss.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.streams_topics import REPARTITION_NAME

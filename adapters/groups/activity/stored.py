@@ -4,8 +4,6 @@ Release 0.4.0 reads and writes only each group's `at` and `topics`, so every oth
 The file has no version number: new keys are added, and old ones keep their types.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 from math import inf
 

@@ -3,8 +3,6 @@
 A consumer may start at the end of such a partition, so only records that arrive after its assignment count.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from math import inf

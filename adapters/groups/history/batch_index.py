@@ -1,7 +1,5 @@
 """Finds the batches of a fetched part of `__consumer_offsets` that matter to one group, without visiting the rest."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from itertools import accumulate, pairwise

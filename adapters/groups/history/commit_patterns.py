@@ -3,8 +3,6 @@
 This prevents a group that commits every five minutes from being reported as stuck.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable, Container, Iterable, Iterator, Mapping
 from dataclasses import replace
@@ -29,6 +27,8 @@ from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.model import GroupDetail, LastActive, Stall
 from ktui.adapters.groups.stall_policy import ALERTS
 from ktui.adapters.groups.verdict import overdue_stall_s
+lazy from ktui.adapters.groups.history.lag import behind_since
+lazy from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
 
 READ_INTERVAL_S: Final = 1.0
 """The interval between commit log reads. It limits the load when all groups stall at once."""
@@ -84,7 +84,7 @@ class GroupCommitPatterns(NamedTuple):
         return replace(detail, activity=detail.activity._replace(overdue_s=overdue_s))
 
 
-ReadCommitPatterns = Callable[[str], Awaitable[GroupCommitPatterns]]
+type ReadCommitPatterns = Callable[[str], Awaitable[GroupCommitPatterns]]
 
 
 class CommitPatternReader:
@@ -95,10 +95,6 @@ class CommitPatternReader:
         self._snapshot = snapshot
 
     async def __call__(self, group: str) -> GroupCommitPatterns:
-        # Imported lazily: the record readers are slow to load and are only needed for lagging groups.
-        from ktui.adapters.groups.history.lag import behind_since
-        from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
-
         past = await read_group_log(self._pool, group, limits=ReadLimits(_MAX_BYTES, _TIMEOUT_S))
         if past.whole_from is None and past.reason is not None and not past.is_denied:
             return GroupCommitPatterns({}, has_failed=True)

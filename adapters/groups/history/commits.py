@@ -1,7 +1,5 @@
 """Decodes offset commits and stores them in 32 bytes each, since a large group makes 100,000 in an hour."""
 
-from __future__ import annotations
-
 import struct
 from array import array
 from bisect import bisect_left

@@ -1,7 +1,5 @@
 """Builds a group's event timeline: rebalances, membership changes and periods of lag. Does no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Reconstructs a group's generations from its metadata records, oldest first. Does no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final, NamedTuple

@@ -1,7 +1,5 @@
 """Computes a group's past lag and the periods in which it was behind."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from bisect import bisect_right

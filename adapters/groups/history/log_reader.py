@@ -1,7 +1,5 @@
 """Reads a group's partition of `__consumer_offsets` backwards, from its end towards its start."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from math import inf

@@ -4,8 +4,6 @@ Offsets that are committed in a transaction take effect when it ends, unless the
 commit in the meantime.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Immutable models of a group's logged history. Unknown values are None."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from typing import NamedTuple

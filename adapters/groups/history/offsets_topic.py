@@ -1,7 +1,5 @@
 """Maps a group to its partition of `__consumer_offsets`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.coordinator_partition import coordinator_partition

@@ -1,7 +1,5 @@
 """Looks up the end offsets that partitions had in the past, as the offset of the first record at or after a time."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final
 

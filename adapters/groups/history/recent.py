@@ -1,7 +1,5 @@
 """Finds a group's recent commits that no member made. They reveal a consumer that assigns its own partitions."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 from itertools import pairwise
@@ -11,6 +9,7 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.history.shared_log import ReadExtent
+lazy from ktui.adapters.groups.history.log_reader import ReadLimits, read_log_with
 
 RECENT_MS: Final = 15 * 60_000
 """Flink commits only at checkpoints, which can be minutes apart."""
@@ -41,9 +40,6 @@ class CommitRhythm(NamedTuple):
 
 async def read_recent_log(client: KafkaClient, group: str, read_extent: ReadExtent | None = None) -> GroupLog:
     """Read the last minutes of a group's commit log. Failures are part of the result."""
-    # Imported lazily, because the record decoders are slow to load and most commands do not need them.
-    from ktui.adapters.groups.history.log_reader import ReadLimits, read_log_with
-
     return await read_log_with(
         client, group, {}, ReadLimits(_MAX_BYTES, _READ_S), window_ms=RECENT_MS, read_extent=read_extent
     )

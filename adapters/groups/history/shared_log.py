@@ -1,7 +1,5 @@
 """Lets the groups of one command share what they read from `__consumer_offsets`, which only grows at its end."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """OffsetCommit (8) for a group without members, which sets where its next member starts to read."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """DescribeGroups (15) for the groups that Kafka Connect workers use to distribute their work."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 from urllib.parse import urlsplit

@@ -4,8 +4,6 @@ A coordinator rejects every request about a group until it has loaded the group'
 exists. The probe is DescribeGroups, because OffsetFetch takes only one group per request before Kafka 3.0.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum, auto
 from typing import Final

@@ -1,7 +1,5 @@
 """DeleteGroups (42) and OffsetDelete (47), which delete an empty group or some of a group's offsets."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange

@@ -3,8 +3,6 @@
 Uses DescribeGroups (15), ConsumerGroupDescribe (69), ShareGroupDescribe (77) or StreamsGroupDescribe (89).
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -25,7 +23,7 @@ from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.adapters.groups.model import GroupDescription, GroupType, Member
 from ktui.adapters.groups.topology import Topology
 
-GroupDescriptions = dict[str, GroupDescription | RequestError]
+type GroupDescriptions = dict[str, GroupDescription | RequestError]
 
 _CONSUMER: Final = "consumer"
 _APIS: Final = {

@@ -7,8 +7,6 @@ The OffsetFetch response is decoded by hand and incrementally, because a hundred
 offsets. Source: OffsetFetchResponse.json of Kafka 4.4.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
@@ -25,7 +23,7 @@ from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.model import Committed, GroupType
 
-CommittedOffsets = dict[TopicPartition, Committed]
+type CommittedOffsets = dict[TopicPartition, Committed]
 """A group's committed offsets by partition. Partitions without a commit are absent."""
 
 _FIRST_WITH_ALL: Final = 2
@@ -49,7 +47,7 @@ _ABSENT_TOPIC: Final = (
 )
 """The errors for a topic that was deleted or is hidden."""
 
-_Topics = list[Mapping[str, object]]
+type _Topics = list[Mapping[str, object]]
 
 
 async def fetch_offsets(

@@ -4,8 +4,6 @@ The response is decoded by hand and incrementally, because a broker may coordina
 Source: ListGroupsResponse.json of Kafka 4.4.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.codec import ApiKey, get_codec, negotiate_version

@@ -1,7 +1,5 @@
 """AlterShareGroupOffsets (91) and DeleteShareGroupOffsets (92), which change the offsets of an empty share group."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange

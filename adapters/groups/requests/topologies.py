@@ -1,7 +1,5 @@
 """StreamsGroupDescribe (89) for the topics of a Kafka Streams application. An empty group keeps its topology."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.client.connections.link import Link

@@ -3,8 +3,6 @@
 A client is identified by its name and host. If N clients share both, the threshold is N + 2 departures.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from itertools import pairwise

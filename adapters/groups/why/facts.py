@@ -1,7 +1,5 @@
 """The immutable input of the lag diagnosis rules. Unknown values are None, and times are seconds since the epoch."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Mapping
 from dataclasses import dataclass, field

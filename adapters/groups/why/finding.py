@@ -1,7 +1,5 @@
 """The results of lag diagnosis rules: a cause, its location and its evidence. Contains no display text."""
 
-from __future__ import annotations
-
 from dataclasses import field
 from enum import StrEnum
 

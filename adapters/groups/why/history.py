@@ -1,7 +1,5 @@
 """Accumulates a group's commits, end offsets and membership across polls. Does no I/O."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Iterable, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Decides whether observing a group for longer could improve the diagnosis. Does no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """Polls one group, once or repeatedly, and combines each result with earlier ones into `GroupFacts`."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Inspects the partitions with the most lag: their next record, open transaction, retention and size."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping, Sequence

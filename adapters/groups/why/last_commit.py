@@ -1,7 +1,5 @@
 """Describes when a partition's offset last moved, and what the members have done since. Does no I/O."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Fetches the current and past offsets of partitions from one leader."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ Records are about to be lost if the first unconsumed one has reached `RETENTION_
 is in the oldest tenth of a partition that has reached that share of `retention.bytes` plus one segment.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import replace

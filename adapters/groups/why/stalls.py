@@ -5,8 +5,6 @@ partitions, ktui reports the partition that the member consumed last. If a membe
 stuck only if records have arrived since the partition was assigned to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import Final

@@ -7,8 +7,6 @@ A member is falling behind if its first unconsumed record is older than both `BE
 its lag has grown across successive commits by more than one commit interval's records.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 from itertools import pairwise

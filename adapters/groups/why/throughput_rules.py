@@ -4,8 +4,6 @@ A partition that receives far more than the others is hot. If members have sever
 would help. Otherwise the members are too slow for the produce rate.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Reads the next record that a group will consume from a partition, and samples the keys that follow it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

@@ -5,8 +5,6 @@ and header count. Lengths and deltas are zigzag varints. The value consists of f
 version (unsigned varints), followed by the fields.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable
 from typing import Final

@@ -1,7 +1,5 @@
 """The record batches of the metadata log, which `reader.py` produces. Records are left as bytes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.frozen import frozen

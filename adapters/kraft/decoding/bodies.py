@@ -3,8 +3,6 @@
 Fields are read in wire order, and every struct ends with tagged fields.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Mapping
 from typing import Final
@@ -33,7 +31,7 @@ _UUID: Final = 16
 _SCRAM: Final[Mapping[int, str]] = {1: "SCRAM-SHA-256", 2: "SCRAM-SHA-512"}
 _CONFIG_TYPES: Final[Mapping[int, str]] = {2: "topic", 4: "broker", 16: "client-metrics", 32: "group"}
 
-BodyReader = Callable[[WireReader, int], MetadataChange | None]
+type BodyReader = Callable[[WireReader, int], MetadataChange | None]
 """A function that consumes the fields of a record of a given version. It returns None if the record is irrelevant."""
 _RESOURCES: Final[Mapping[int, str]] = {
     1: "ANY", 2: "TOPIC", 3: "GROUP", 4: "CLUSTER", 5: "TRANSACTIONAL_ID", 6: "DELEGATION_TOKEN", 7: "USER",

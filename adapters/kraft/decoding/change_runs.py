@@ -5,8 +5,6 @@ fields come after the partition and topic ID and have few distinct values, so ea
 boundaries are found by one regular expression, which matches everything before the partition literally.
 """
 
-from __future__ import annotations
-
 import re
 import struct
 from collections.abc import Callable, Iterator

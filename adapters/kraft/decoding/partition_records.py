@@ -1,7 +1,5 @@
 """Decode Topic, Partition and PartitionChange records, which make up most of a log, directly from bytes."""
 
-from __future__ import annotations
-
 import struct
 from typing import Final
 

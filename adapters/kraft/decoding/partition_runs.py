@@ -5,8 +5,6 @@ the partitions of many topics form one block of equal rows, even while a broker 
 verified. If one differs, the surrounding records are decoded individually.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import accumulate
 from operator import add, itemgetter

@@ -3,8 +3,6 @@
 Each record builds on all earlier ones, so reading ends at the first damage that affects the state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

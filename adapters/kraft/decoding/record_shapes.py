@@ -1,7 +1,5 @@
 """Describe the byte layout of Partition and Topic records, and pad Partition records into fixed-width rows."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from functools import lru_cache

@@ -5,8 +5,6 @@ They follow the schemas in `metadata/src/main/resources/common/metadata` up to m
 discards secrets (SCRAM credentials, tokens and passwords), so they never appear here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import IntEnum
 from typing import Final, NamedTuple
@@ -246,7 +244,7 @@ class UnreadableRecord:
     is_malformed: bool
 
 
-MetadataChange = (
+type MetadataChange = (
     BrokerRegistered
     | BrokerUnregistered
     | BrokerStateChanged

@@ -4,8 +4,6 @@ Logs also shrink, through retention, DeleteRecords and compaction, and two repli
 deletion or a new leader is therefore estimated from its record count and the partition's last record size.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import inf, nan

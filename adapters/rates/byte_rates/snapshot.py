@@ -1,7 +1,5 @@
 """The immutable byte rates of topics, brokers and the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Set
 from typing import Final, NamedTuple
 

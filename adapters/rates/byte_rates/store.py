@@ -4,8 +4,6 @@ Brokers report at different times, and each report covers the time since the pre
 until every busy partition has been read, and is never changed afterwards.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from math import inf, nan
@@ -29,8 +27,8 @@ _PATIENCE: Final = 2.5
 _MAX_OPEN_FRAMES: Final = 90
 _TOPICS_PER_STEP: Final = 200
 
-_Key = str | int | ClusterKey
-_Tracks = Mapping[str, TopicRateTracker]
+type _Key = str | int | ClusterKey
+type _Tracks = Mapping[str, TopicRateTracker]
 
 
 class _Sums:

@@ -1,7 +1,5 @@
 """The query that fills in the charts and sparklines of a small cluster when a console opens."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Final
 

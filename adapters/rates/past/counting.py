@@ -1,7 +1,5 @@
 """Turns the offsets of partitions at past times into counts, and decides which counts are doubtful."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import reduce

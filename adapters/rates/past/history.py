@@ -1,7 +1,5 @@
 """Reads the past traffic of partitions from their leaders, and keeps the lookups for later queries."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict
@@ -30,6 +28,7 @@ from ktui.adapters.rates.past.pacing import PacedBroker
 from ktui.adapters.rates.past.time_index import TimeIndex
 from ktui.adapters.rates.smoothing import WINDOW_S
 from ktui.frozen import frozen
+lazy from ktui.adapters.rates.past.ordering import check_ordering
 
 AUTOMATIC_LOOKUPS: Final = 5_000
 """The most lookups that all automatic queries of a console make together, until its budget is renewed."""
@@ -40,7 +39,7 @@ _REPORT_REST: Final = 10
 _ORDERING_CHECK_S: Final = 5.0
 _CLEANUP_POLICY: Final = "cleanup.policy"
 
-Searches = Mapping[TopicPartition, PartitionSearch]
+type Searches = Mapping[TopicPartition, PartitionSearch]
 Report = Callable[[PastTraffic], None]
 
 
@@ -219,8 +218,6 @@ class TrafficHistory:
 
     async def _check_ordering(self, query: TrafficQuery, searches: Searches, local: Collection[str]) -> None:
         """Sample the timestamps of the local topics, as far as permissions and a time limit allow."""
-        from ktui.adapters.rates.past.ordering import check_ordering
-
         with suppress(TimeoutError):
             async with asyncio.timeout(_ORDERING_CHECK_S):
                 for topic in (topic for topic in query.topics if topic.name in local):

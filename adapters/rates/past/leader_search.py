@@ -1,7 +1,5 @@
 """Searches the partitions of one leader for their offsets at the boundaries of a query."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """The number of messages in each step of a past period, and the reasons to doubt it."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Mapping, Sequence
 from dataclasses import field

@@ -4,8 +4,6 @@ A record that is older than one before it is counted in that record's step. Many
 so the check reads the middle of a partition's busiest step, and its last record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from heapq import nlargest
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Sends ListOffsets to one broker: one small request at a time, and fewer when its responses slow down."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

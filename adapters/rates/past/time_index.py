@@ -1,7 +1,5 @@
 """The known offsets of one partition at past times."""
 
-from __future__ import annotations
-
 from array import array
 from bisect import bisect_right
 from math import inf

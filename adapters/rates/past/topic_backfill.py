@@ -1,7 +1,5 @@
 """The backfill of a cluster that is too large to read whole: a few topics at a time, the busiest visible ones first."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
@@ -12,7 +10,7 @@ from ktui.adapters.rates.past.history import TrafficQuery
 from ktui.adapters.rates.past.leader_search import COARSE_LOOKUPS, LARGE_BATCHES_FROM_PER_S
 from ktui.adapters.rates.past.model import BACKFILL_MS, step_boundaries
 
-LiveRate = Callable[[str], float | None]
+type LiveRate = Callable[[str], float | None]
 _STEP_MS: Final = 15_000
 _PARTITIONS_PER_QUERY: Final = 60
 """If a broker's time runs out during a query, all its topics are too coarse to draw, so queries are small."""

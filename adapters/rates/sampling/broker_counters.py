@@ -3,8 +3,6 @@
 Each request runs in a thread, so a request that hangs blocks nothing else.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

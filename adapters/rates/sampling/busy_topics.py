@@ -1,7 +1,5 @@
 """Select the topics that are sampled every tick: visible topics, active topics, and all topics of a small cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from math import ceil
 from typing import Final

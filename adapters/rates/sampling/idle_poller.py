@@ -1,7 +1,5 @@
 """Sample the end offsets of idle topics in rotation to detect new traffic, using the remaining traffic budget."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Rotate through idle topics and compare their end offsets to detect new traffic."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable, Mapping, Sequence, Set
 from typing import Final, NamedTuple

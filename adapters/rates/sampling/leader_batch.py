@@ -1,7 +1,5 @@
 """Repeatedly sample the hot partitions of one leader, and pass the offsets to the topics' rate trackers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 

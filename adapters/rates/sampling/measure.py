@@ -1,7 +1,5 @@
 """Measure throughput once for CLI commands, from every partition's end offset at the start and end of an interval."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Iterable, Mapping
@@ -37,9 +35,9 @@ MAX_RETRIES: Final = 6
 WARNING_ERROR_RATIO: Final = 0.03
 """The possible relative error of a rate above which a warning is reported."""
 
-TimedOffset = tuple[float, int]
+type TimedOffset = tuple[float, int]
 """A monotonic time, and the end offset or size at that time."""
-PartitionReadings = dict[str, dict[int, TimedOffset]]
+type PartitionReadings = dict[str, dict[int, TimedOffset]]
 """Timed readings by topic and partition index."""
 
 

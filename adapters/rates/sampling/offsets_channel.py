@@ -1,7 +1,5 @@
 """Request end offsets from one broker, one request at a time, and timestamp each response."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

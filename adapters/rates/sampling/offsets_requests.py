@@ -1,7 +1,5 @@
 """Group partitions into ListOffsets requests by leader."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import Final

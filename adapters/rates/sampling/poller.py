@@ -1,7 +1,5 @@
 """Poll the end offsets of visible and active topics every second, and publish the resulting rates."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence, Set

@@ -1,7 +1,5 @@
 """Select the topics that a resting console samples less often, because they are not visible and rarely get a record."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Final
 

@@ -3,8 +3,6 @@
 Each snapshot is stored as its lists, plus a header with its remaining fields.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial

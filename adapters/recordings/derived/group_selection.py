@@ -3,8 +3,6 @@
 Members are queried only for visible groups. A recorder has no screen, so it chooses groups to treat as visible.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListing, TopicConsumers

@@ -5,8 +5,6 @@
 A seek across half an hour of two thousand groups therefore decodes each group only once.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NamedTuple
@@ -16,7 +14,7 @@ from ktui.adapters.common.gc_tuning import CONSOLE_MIN_OBJECTS_TO_FREEZE, freeze
 from ktui.adapters.recordings.json_codec import Plain
 from ktui.adapters.recordings.payload import Blobs, blob_appender
 
-Pieces = list[Any]
+type Pieces = list[Any]
 
 
 class _EncodedItem(NamedTuple):

@@ -1,7 +1,5 @@
 """Rate limiting for recorded group offsets, which `ktui watch` reads far more often than a recording can hold."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from math import inf
 from typing import Final

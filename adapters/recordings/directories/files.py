@@ -1,7 +1,5 @@
 """The naming and listing of recordings in a directory. Files with other names are neither played nor deleted."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """The locations of each cluster's recordings, so that a console can find the files that a recorder writes."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """Playback of all recordings in a directory as one tape. Each file is opened only when it is played."""
 
-from __future__ import annotations
-
 import shlex
 from bisect import bisect_right
 from collections.abc import Iterator

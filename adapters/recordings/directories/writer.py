@@ -1,7 +1,5 @@
 """The writer for a recording directory. It starts a new file every hour and deletes old files."""
 
-from __future__ import annotations
-
 import errno
 import os
 from contextlib import suppress

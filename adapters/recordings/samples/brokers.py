@@ -1,7 +1,5 @@
 """In-memory brokers that serve the sample records up to the playback time. They open no socket."""
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from collections.abc import Callable, Iterable, Mapping

@@ -1,7 +1,5 @@
 """Derives the input of a lag diagnosis from a recorded group, so that the demo can run the real rules."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
 
@@ -11,7 +9,7 @@ from ktui.adapters.groups.model import GroupDetail, GroupPartition
 from ktui.adapters.groups.why.facts import GroupFacts, OffsetMove, PartitionFacts, UnreadRecord
 from ktui.adapters.groups.why.inspection import leaderless_issues
 
-KeyAt = Callable[[TopicPartition, float], bytes | None]
+type KeyAt = Callable[[TopicPartition, float], bytes | None]
 """A function that returns the key of a partition's first record at or after a time."""
 
 

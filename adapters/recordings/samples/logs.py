@@ -1,7 +1,5 @@
 """Generates the records of a small shop. An order has the same key and trace ID in every topic."""
 
-from __future__ import annotations
-
 import json
 import struct
 from bisect import bisect_left

@@ -1,7 +1,5 @@
 """The filter that reduces a chapter to the steps that the timeline needs."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
@@ -33,7 +31,7 @@ _REPEATABLE_NAMES: Final = frozenset(
 """The event types for which an exact repeat adds nothing to the timeline."""
 _ROUTINE_FRAMES_KEPT: Final = 2
 """The number of routine frames that are decoded before a change. In them, each source confirms the previous state."""
-_Subject = tuple[object, ...]
+type _Subject = tuple[object, ...]
 
 
 class Skimmer:

@@ -3,8 +3,6 @@
 fastavro is part of the `registry` extra, and no other module imports it.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import math

@@ -1,7 +1,5 @@
 """Loading of Avro schema files, including types defined in other files in the same directory."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

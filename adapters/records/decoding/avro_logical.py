@@ -6,8 +6,6 @@ schema, and its reader is registered under that name. The Avro specification ("L
 logical types to be ignored.
 """
 
-from __future__ import annotations
-
 import math
 import re
 import struct
@@ -20,9 +18,9 @@ from uuid import UUID
 from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
 
 Content = dict[str, Any]
-LogicalReader = Callable[[Any, Content], object]
+type LogicalReader = Callable[[Any, Content], object]
 """A function that converts a value of the underlying type, given its schema, to a display value."""
-LogicalWriter = Callable[[Any, Content], object]
+type LogicalWriter = Callable[[Any, Content], object]
 """The inverse of a reader. It raises ValueError, TypeError or OverflowError for an invalid value."""
 
 PRIVATE_PREFIX: Final = "ktui-"

@@ -1,7 +1,5 @@
 """What the types of a parsed Avro schema mean for display, masks and searches."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Final

@@ -5,8 +5,6 @@ others in one pass. Masks then apply to the whole group. Data whose reading depe
 record. Either way, a formatter decides once for each group.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from itertools import compress, repeat
 from typing import Any, Final, NamedTuple

@@ -1,7 +1,5 @@
 """Prints keys that cannot be decoded: as escaped text if they are mostly printable, and otherwise in hexadecimal."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Final

@@ -5,8 +5,6 @@ writes one line: JSON, or an empty line if it cannot decode the data. Responses 
 shift all later ones. Output is therefore used only after `_Child.check_alignment` has passed.
 """
 
-from __future__ import annotations
-
 import atexit
 import fcntl
 import json

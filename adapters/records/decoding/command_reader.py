@@ -1,7 +1,5 @@
 """Reads keys and values through decoder commands without blocking the event loop."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Unwraps the `{"schema": …, "payload": …}` envelope of Kafka Connect's JsonConverter, applying its logical types."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Final

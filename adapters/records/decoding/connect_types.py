@@ -3,8 +3,6 @@
 Values and schemas have the form that JsonConverter writes. Other converters' schemas are translated to that form.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode, b64encode
 from collections.abc import Callable
@@ -15,8 +13,8 @@ from typing import Any, Final
 from ktui.adapters.common.exact_json import ExactFloat
 from ktui.adapters.common.parsing.instants import parse_instant
 
-ConnectSchema = dict[str, Any]
-Conversion = Callable[[Any, ConnectSchema], object]
+type ConnectSchema = dict[str, Any]
+type Conversion = Callable[[Any, ConnectSchema], object]
 
 _CONNECT: Final = "org.apache.kafka.connect.data."
 _DEBEZIUM: Final = "io.debezium.time."

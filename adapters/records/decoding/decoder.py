@@ -1,7 +1,5 @@
 """The single path from record bytes to text: decodes with a command, a schema or a format, and applies masks."""
 
-from __future__ import annotations
-
 import importlib
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -56,7 +54,7 @@ _MODULES: Final = {
 }
 _MAX_CACHED_SAMPLES: Final = 1_000
 _MISSING_EXTRA: Final = "needs the registry extra"
-MaskedFields = Sequence[object] | None
+type MaskedFields = Sequence[object] | None
 """What masks have removed from a record's value, if that is known already."""
 
 

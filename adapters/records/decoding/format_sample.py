@@ -4,8 +4,6 @@ Eight bytes can be a Long, a Double, text, or a schema ID with a payload. One re
 explains its neighbors can. A run of records of one kind is evidence of its own, so a topic may change its format.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import field, replace
 from operator import eq
@@ -19,7 +17,7 @@ from ktui.adapters.records.decoding.notation_sample import NO_NOTATION, Notation
 from ktui.adapters.records.decoding.windows import split_window
 from ktui.frozen import frozen
 
-_Kind = int | TextForm
+type _Kind = int | TextForm
 """What data looks like on its own: a schema ID, or a form."""
 _FORMS: Final = {4: TextForm.INT32, 8: TextForm.INT64, 16: TextForm.UUID}
 _LONG_BYTES: Final = 8

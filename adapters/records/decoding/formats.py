@@ -3,8 +3,6 @@
 Detection here depends only on the bytes. `format_sample.py` decides where they have several readings.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import struct
@@ -24,6 +22,7 @@ from ktui.adapters.records.decoding.binary_keys import is_joined_text, is_mostly
 from ktui.adapters.records.decoding.connect_json import ENVELOPE_START, unwrap_envelope
 from ktui.adapters.records.decoding.plain import read_as, read_plain
 from ktui.adapters.records.decoding.windows import Window, split_window
+lazy from ktui.adapters.records.decoding.message_pack import msgpack_to_json
 
 MAX_WHOLE_BYTES: Final = 16 << 20
 """The size up to which a record is decoded or decompressed when it is opened, printed, exported or searched."""
@@ -183,8 +182,6 @@ def _read_json(data: bytes) -> DecodedText | None:
 
 
 def _read_msgpack(data: bytes) -> DecodedText:
-    from ktui.adapters.records.decoding.message_pack import msgpack_to_json
-
     return DecodedText(msgpack_to_json(data), TextForm.MSGPACK)
 
 

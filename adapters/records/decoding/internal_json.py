@@ -1,7 +1,5 @@
 """Rendering of the records of `__consumer_offsets`, `__transaction_state` and MirrorMaker's binary topics as JSON."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64encode, urlsafe_b64encode
 from functools import lru_cache

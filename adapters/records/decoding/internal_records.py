@@ -5,8 +5,6 @@ group-coordinator and transaction-coordinator modules in Kafka 4.4. Older record
 key version, as on the wire.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 from uuid import UUID
@@ -17,7 +15,7 @@ from ktui.adapters.common.errors import ProtocolError
 
 _INTEGERS: Final = {"int8": 1, "int16": 2, "uint16": 2, "int32": 4, "int64": 8}
 
-Fields = dict[str, Any]
+type Fields = dict[str, Any]
 
 
 class SinceVersion(NamedTuple):

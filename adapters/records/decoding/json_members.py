@@ -1,13 +1,13 @@
 """Reads chosen fields of many JSON objects as columns, without building the rest of each object."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from functools import lru_cache
 from operator import attrgetter, itemgetter
 from typing import Any, Final
+
+lazy import msgspec
 
 from ktui.adapters.common.parsing.json_fields import ABSENT, FieldPath, PathStep
 
@@ -86,8 +86,6 @@ def _create_parser(
     names: tuple[str, ...], parse_float: Callable[[str], object] | None
 ) -> tuple[Callable[[Any], object], object]:
     """Return a strict parser for objects with these fields, and the object that stands for any other document."""
-    import msgspec  # The console does not need it until a field is read.
-
     attributes = {f"f{index}": name for index, name in enumerate(names)}
     kind = msgspec.defstruct(
         "Members", [(each, Any, ABSENT) for each in attributes], rename=attributes, gc=False

@@ -1,7 +1,5 @@
 """Reads JSON that was written with a JSON Schema. Connect's converter names its logical types in `title`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.common.decoded_text import SchemaReader

@@ -1,7 +1,5 @@
 """JSON formatting that preserves the exact text of keys, strings and numbers."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

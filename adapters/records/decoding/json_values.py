@@ -1,7 +1,5 @@
 """Converts a decoded key to the text that a user would type."""
 
-from __future__ import annotations
-
 import json
 
 from ktui.adapters.common.decoded_text import DecodedText

@@ -1,7 +1,5 @@
 """Converts MessagePack to JSON."""
 
-from __future__ import annotations
-
 import json
 import math
 from base64 import b64encode

@@ -3,8 +3,6 @@
 Source: OffsetSync.java, Checkpoint.java, Heartbeat.java and MirrorUtils.java of Kafka 4.3.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Chooses one notation for all of a topic's undecoded keys. Judged alone, a number is printable now and then."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Schemaless decoding of bytes as text, numbers or hexadecimal."""
 
-from __future__ import annotations
-
 import codecs
 import re
 import struct

@@ -1,7 +1,5 @@
 """Loading of Protobuf schemas from `.proto` files with their imports, and from protoc descriptor sets."""
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Iterator
@@ -18,7 +16,7 @@ from ktui.adapters.records.decoding.registry_client import PROTOBUF, ReferencedS
 
 _MAX_FILE_BYTES: Final = 16 << 20
 _UNRESOLVED_NAME: Final = re.compile(r"resolve name '([^']+)'")
-SchemaParts = tuple[str, tuple[ReferencedSchema, ...]]
+type SchemaParts = tuple[str, tuple[ReferencedSchema, ...]]
 """The text and the references of a schema."""
 
 

@@ -5,8 +5,6 @@ innermost scope outwards, as protoc does. Services, reserved names and custom op
 decoding does not need them. The source is the language specification of proto2, proto3 and edition 2023.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ On the wire, the schema ID is followed by the path of the message in its file as
 indexes, then each index. A single zero means the first message. See "Protobuf" in Confluent's wire format.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import json

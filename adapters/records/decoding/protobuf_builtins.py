@@ -5,8 +5,6 @@ Kafka Connect uses them for dates, times and decimals. `confluent/meta.proto` is
 defines options, which are not read. The fields of each message are numbered from 1 in the order listed.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from google.protobuf import (

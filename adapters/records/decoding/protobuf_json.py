@@ -5,8 +5,6 @@ type is not in the schema. Only such values are written as their raw fields inst
 Format".
 """
 
-from __future__ import annotations
-
 from base64 import b64encode
 from collections.abc import Callable, Sequence
 from typing import Any, Final

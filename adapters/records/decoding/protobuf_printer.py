@@ -4,15 +4,13 @@ The library examines a field's descriptor for each value, and this does so once.
 a cast to the library's printer, which is private. A test compares the two on seeded messages with every kind of field.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache, lru_cache, partial
 from typing import Any
 
 from google.protobuf import json_format
 
-_Convert = Callable[[Any], Any]
+type _Convert = Callable[[Any], Any]
 
 
 class PlannedPrinter:

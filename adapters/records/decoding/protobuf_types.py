@@ -1,7 +1,5 @@
 """Finds the decimals that Connect's ProtobufConverter writes as messages. It does not mark Debezium's times."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.records.decoding.connect_types import VARIABLE_DECIMAL, ConnectSchema, struct_of

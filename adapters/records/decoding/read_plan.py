@@ -1,7 +1,5 @@
 """Sorts the keys or values of a batch by how they must be read, from what is fixed for their topic."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Sequence
 from enum import Enum, auto
 from itertools import chain

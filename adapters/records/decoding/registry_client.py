@@ -9,8 +9,6 @@ FileDescriptorProto instead, which is only the fallback: Karapace's has wrong ma
 options. For other schema types, that parameter causes an internal error in many releases of Confluent's registry.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import threading
@@ -28,6 +26,7 @@ from ktui.adapters.client.http.errors import HttpError, Outcome
 from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
 from ktui.frozen import frozen
+lazy from ktui.adapters.records.decoding.proto_text import parse_proto
 
 SchemaId = int | UUID
 """A numeric schema ID, or a GUID in Confluent 8 and later."""
@@ -353,8 +352,6 @@ def _compile_descriptor(text: str) -> str:
     This takes several tenths of a second, so it runs in the fetching thread. The versions of a schema usually have
     the same imports, so the results are cached.
     """
-    from ktui.adapters.records.decoding.proto_text import parse_proto
-
     try:
         return base64.b64encode(parse_proto(text).SerializeToString()).decode()
     except ValueError as error:

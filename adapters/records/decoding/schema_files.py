@@ -1,7 +1,5 @@
 """Loading of Avro, JSON Schema, `.proto` and descriptor set files, together with the files they refer to."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import suppress
@@ -20,6 +18,7 @@ from ktui.adapters.common.text_files import (
     typographic_quote_message,
 )
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, ReferencedSchema, Schema
+lazy from ktui.adapters.records.decoding.avro_files import load_avro_schema
 
 _AVRO: Final = "AVRO"
 _AVRO_ONLY: Final = ("record", "enum", "fixed", "error", "map", "int", "long", "float", "double", "bytes")
@@ -62,8 +61,6 @@ def _load_json_file(path: Path, *, is_avro: bool) -> Schema:
     text = strip_comments(read_text(path))  # Avro's own parser accepts comments.
     parse_schema_json(text, path)  # Only this error names the line.
     if is_avro:
-        from ktui.adapters.records.decoding.avro_files import load_avro_schema
-
         return load_avro_schema(text, path)
     return _load_json_schema(text, path, "", set())
 

@@ -1,7 +1,5 @@
 """A schema cache that fetches in background threads, so that screens never wait for a schema."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence
@@ -29,6 +27,7 @@ from ktui.adapters.records.decoding.registry_client import (
     parse_registry_url,
 )
 from ktui.frozen import frozen
+lazy from ktui.adapters.records.decoding.schema_files import read_schema
 
 __all__ = [
     "MAGIC",
@@ -74,7 +73,7 @@ def validate_registry_url(url: str) -> str:
     return url
 
 
-SchemaKey = SchemaId | SubjectSchemaId | SchemaFile
+type SchemaKey = SchemaId | SubjectSchemaId | SchemaFile
 
 
 class SchemaRegistry:
@@ -201,8 +200,6 @@ class SchemaRegistry:
     def _load(self, wanted: SchemaKey) -> Schema:
         """Load a schema from its file or from the registry, blocking until it is done."""
         if isinstance(wanted, SchemaFile):
-            from ktui.adapters.records.decoding.schema_files import read_schema
-
             return read_schema(wanted)
         if self._client is None:
             raise RegistryError("no Schema Registry is configured")

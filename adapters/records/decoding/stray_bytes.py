@@ -1,7 +1,5 @@
 """Reads text in which a few bytes are not UTF-8, as when a producer writes Latin-1."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Separates a Kafka Streams windowed key into the key and its window."""
 
-from __future__ import annotations
-
 import struct
 from datetime import UTC, datetime, timedelta
 from typing import Final, NamedTuple

@@ -5,8 +5,6 @@ a 16-byte GUID, or the byte 0 and a 4-byte ID. The key or value then has no pref
 indexes are in the header too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 from uuid import UUID
@@ -16,7 +14,7 @@ from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, schema_id
 from ktui.adapters.records.decoding.registry_client import SubjectSchemaId
 from ktui.adapters.records.decoding.schemas import SchemaKey, SchemaRegistry
 
-Headers = Sequence[tuple[str, bytes | None]]
+type Headers = Sequence[tuple[str, bytes | None]]
 
 _GUID_MAGIC: Final = 1
 _GUID_BYTES: Final = 17

@@ -4,8 +4,6 @@ Accepts the JSON that `ktui tail` prints, and the union wrappers of Avro's own J
 as one character each, so text inside a wrapper is refused if it could mean other bytes.
 """
 
-from __future__ import annotations
-
 from base64 import b64encode
 from collections.abc import Callable
 from copy import copy
@@ -362,7 +360,7 @@ class _AvroConverter:
         return self._defaults[id(field)]
 
 
-_Convert = Callable[[_AvroConverter, Any, object, str], object]
+type _Convert = Callable[[_AvroConverter, Any, object, str], object]
 _CONVERTERS: Final[dict[str, _Convert]] = {
     "null": _AvroConverter.convert_null,
     "boolean": _AvroConverter.convert_boolean,

@@ -3,8 +3,6 @@
 JSON does not show which branch of a union was written, the bits of a NaN, or the bytes of an invalid string.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Final

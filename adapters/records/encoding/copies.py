@@ -1,21 +1,18 @@
 """Decides what to write for a line that has two copies of a key or value: its bytes and its decoded JSON."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.exact_json import parse_json_last_wins
 from ktui.adapters.common.schema_ids import PREFIX, has_schema_prefix
 from ktui.adapters.records.encoding.digests import has_same_bytes, has_same_content
 from ktui.adapters.records.encoding.edits import check_moved_numbers, restore_unchanged
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.encoding.formats import EditableFormat
+lazy from ktui.adapters.records.decoding.internal_json import may_have_internal_records
+lazy from ktui.adapters.records.encoding.formats import EditableFormat
 
 _FIELDS: Final = frozenset(
     part + suffix
@@ -125,8 +122,6 @@ def format_readings(data: bytes, name: str) -> Iterator[object]:
 
 def _read_format(data: bytes, name: str) -> Iterator[EditableFormat]:
     """Yield the ways in which `ktui tail` displays data in a format, if ktui can write that format."""
-    from ktui.adapters.records.encoding.formats import EditableFormat
-
     for is_spaced in (False, True) if EditableFormat.supports(name) else ():
         with suppress(ValueError):
             yield EditableFormat(data, name, is_spaced=is_spaced)
@@ -152,9 +147,6 @@ def _patch_format(data: bytes, name: str, content: object, digest: str, part: Re
 
 def _may_agree(document: Mapping[str, Any], part: RecordPart, data: bytes | None) -> bool:
     """Return whether a line without a digest shows no sign of an edit, as far as ktui can decode its bytes."""
-    from ktui.adapters.records.decoding.internal_json import may_have_internal_records
-    from ktui.adapters.records.encoding.formats import EditableFormat
-
     decoded = document["decoded"]
     name = decoded.get(f"{part}_format")
     if name is not None and not EditableFormat.supports(str(name)):

@@ -5,8 +5,6 @@ survives tools like jq, which reorder fields, change escapes and round numbers t
 rounding changes a number. All three are computed from what the line shows, so they reveal nothing else.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from decimal import Decimal, InvalidOperation

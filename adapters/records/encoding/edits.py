@@ -1,7 +1,5 @@
 """Finds what an edit changed in a JSON value, apart from the side effects of the tool that made it."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections import Counter, defaultdict

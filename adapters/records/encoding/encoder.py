@@ -1,7 +1,5 @@
 """The encoder interface that every schema type implements."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 from collections.abc import Callable
@@ -9,9 +7,9 @@ from typing import NamedTuple
 
 from ktui.adapters.common.decoded_text import SchemaReader
 
-Encode = Callable[[object], bytes]
+type Encode = Callable[[object], bytes]
 """A function that encodes JSON to a payload. It raises `SchemaMismatchError` for a field that does not match."""
-Patch = Callable[[bytes, object, object], bytes]
+type Patch = Callable[[bytes, object, object], bytes]
 """A function that applies an edit to a payload, given its JSON and the edited JSON from `restore_unchanged`."""
 
 

@@ -1,7 +1,5 @@
 """The error for data that does not match its schema, and helpers that build it."""
 
-from __future__ import annotations
-
 import json
 from typing import Final
 

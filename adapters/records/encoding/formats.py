@@ -1,7 +1,5 @@
 """Applies an edit to a key or value that was decoded with a format instead of a schema."""
 
-from __future__ import annotations
-
 import struct
 from typing import Any, Final
 from uuid import UUID
@@ -17,6 +15,8 @@ from ktui.adapters.records.decoding.formats import CODECS, as_json, decompress_w
 from ktui.adapters.records.decoding.plain import NUMBER_LAYOUTS, read_as
 from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
 from ktui.adapters.records.encoding.json_patch import patch_json
+lazy from ktui.adapters.records.decoding.message_pack import msgpack_to_json
+lazy from ktui.adapters.records.encoding.message_pack import patch_msgpack
 
 _OTHER_FORMS: Final = (
     TextForm.JSON, TextForm.CONNECT, TextForm.MSGPACK, TextForm.TEXT, TextForm.HEX, TextForm.UUID,
@@ -42,8 +42,6 @@ class EditableFormat:
 
     def _read(self) -> str:
         if self._form == TextForm.MSGPACK:
-            from ktui.adapters.records.decoding.message_pack import msgpack_to_json
-
             return msgpack_to_json(self._data)
         if self._form == TextForm.JSON:
             return self._data.decode("utf-8-sig")
@@ -56,8 +54,6 @@ class EditableFormat:
     def patch(self, after: object) -> bytes:
         """Return the bytes for edited content from `restore_unchanged`. Raises ValueError if it does not fit."""
         if self._form == TextForm.MSGPACK:
-            from ktui.adapters.records.encoding.message_pack import patch_msgpack
-
             data = patch_msgpack(self._data, self.content, after)
         elif self._form in (TextForm.JSON, TextForm.CONNECT):
             mark = UTF_8_BOM if self._data.startswith(UTF_8_BOM) else b""

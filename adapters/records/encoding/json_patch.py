@@ -1,7 +1,5 @@
 """Applies an edit to JSON text, keeping the spaces, escapes and digits of everything else."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, Final, NamedTuple

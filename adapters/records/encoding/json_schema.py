@@ -3,8 +3,6 @@
 jsonschema is part of the `registry` extra, and no other module imports it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Applies an edit to MessagePack, keeping the bytes of everything else."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 import msgpack

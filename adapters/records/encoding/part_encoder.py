@@ -1,7 +1,5 @@
 """Encoding of the keys or values of one topic, from JSON or from exported records that include their original bytes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
@@ -24,6 +22,7 @@ from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_from_j
 from ktui.adapters.records.encoding.errors import SchemaMismatchError
 from ktui.adapters.records.record import Headers
 from ktui.frozen import frozen
+lazy from ktui.adapters.records.decoding.protobuf import message_path
 
 _ESCAPED_BYTE: Final = re.compile(r"\\\\x([89a-f][0-9a-f])")
 """Matches, in the `repr` of decoded JSON, how a byte of an Avro string is displayed if it is not UTF-8."""
@@ -319,8 +318,6 @@ def _candidate_payloads(
     if reference is not None:
         payload = data[reference.start :]
         if has_path:
-            from ktui.adapters.records.decoding.protobuf import message_path
-
             try:
                 if not reference.message_path:
                     payload = payload[len(type_reference(payload)) or message_path(payload)[1] :]

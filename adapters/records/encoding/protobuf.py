@@ -1,7 +1,5 @@
 """Encoding of JSON to Protobuf, following Protobuf's "ProtoJSON Format"."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Iterable, Iterator
 from typing import Any, Final

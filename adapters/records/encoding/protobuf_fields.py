@@ -1,7 +1,5 @@
 """Questions about the fields of Protobuf descriptors."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Applies an edit to a Protobuf message, keeping what its JSON does not show, such as fields that the schema lacks."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from google.protobuf.unknown_fields import UnknownFieldSet

@@ -3,8 +3,6 @@
 Avro, Protobuf and JSON schemas are supported.
 """
 
-from __future__ import annotations
-
 import importlib
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Applies a filter to a batch, and resumes after each wait for a schema, a decoder command or a slow match."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from ktui.adapters.common.parsing.json_fields import EvaluationPendingError

@@ -4,8 +4,6 @@ Each condition has `holds`, which tests a record, and `needles`, the byte string
 contains. Needles let a scan skip batches without decoding them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import field
@@ -24,11 +22,11 @@ from ktui.adapters.records.key_values import parse_key
 from ktui.adapters.records.keys import KeyFormat
 from ktui.frozen import frozen
 
-ReadJson = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], object]
+type ReadJson = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], object]
 """A function that returns the parsed JSON of a value, given the record's headers, or ABSENT. It may raise
 `EvaluationPendingError`.
 """
-Verdicts = list[bool | None]
+type Verdicts = list[bool | None]
 """The outcome of a condition for each record of a batch, or None for a record that must be tested alone."""
 _MAX_CACHED_KEYS: Final = 10_000
 

@@ -1,7 +1,5 @@
 """The `Filter` class: the conditions that a record must satisfy, and the partitions to read."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -29,8 +27,8 @@ from ktui.adapters.records.record import Record
 
 _MAX_ALTERNATIVES: Final = 8
 """The maximum number of needle sets to search for. With more, testing each record is just as fast."""
-NeedleSets = tuple[tuple[bytes, ...], ...]
-Variants = tuple[tuple[bytes, tuple[bytes, ...]], ...]
+type NeedleSets = tuple[tuple[bytes, ...], ...]
+type Variants = tuple[tuple[bytes, tuple[bytes, ...]], ...]
 """Pairs of a needle and the byte strings that a key may have in its place."""
 
 

@@ -1,7 +1,5 @@
 """Hints for a filter that matched nothing, in case it uses the syntax of another tool."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from itertools import pairwise

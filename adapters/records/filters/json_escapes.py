@@ -1,7 +1,5 @@
 """The ways in which JSON libraries escape text. Many escape non-ASCII characters, and PHP also escapes slashes."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """Recognizes words that may be keys although they contain operators, such as `YWJjZA==` and `acct=7`."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

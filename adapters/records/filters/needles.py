@@ -1,11 +1,10 @@
 """Needles, the byte strings that every matching record contains, and a fast search for them before decoding."""
 
-from __future__ import annotations
-
 import os
 import re
 from functools import cache
 from typing import Any, Final
+lazy import ctypes
 
 from ktui.adapters.records.filters.regex_literal import required_literal
 
@@ -27,7 +26,6 @@ def is_surely_absent(data: bytes, needle: bytes, start: int, end: int) -> bool:
     library = _load_glibc() if end - start >= _MIN_NATIVE_BYTES else None
     if library is None:
         return False
-    import ctypes
 
     if isinstance(data, bytearray):
         buffer = ctypes.c_char.from_buffer(data)
@@ -46,7 +44,6 @@ def _load_glibc() -> Any:
         return None
     if name != "glibc" or tuple(map(int, version.split(".")[:2])) < _MIN_GLIBC_VERSION:
         return None
-    import ctypes
 
     library = ctypes.CDLL(None)
     library.memmem.restype = ctypes.c_void_p

@@ -1,7 +1,5 @@
 """Walks nested conditions: gives them a shared JSON reader, and lists their leaves."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Finds out whether a search asks for a form that ktui does not search by default."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from functools import lru_cache

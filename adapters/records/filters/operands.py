@@ -1,7 +1,5 @@
 """Parsing of the regular expressions and partition lists used in options and filters."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from typing import Final

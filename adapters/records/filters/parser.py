@@ -28,8 +28,6 @@ Spaces are allowed around operators. `==` is the same as `=`, and `!=` and `!~` 
 an operator, bracket or quote is never treated as search text.
 """
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, tzinfo
 from typing import Final

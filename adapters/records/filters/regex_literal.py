@@ -1,7 +1,5 @@
 """Extraction of the literal text that every match of a regular expression contains, for searching before decoding."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _SPECIAL: Final = frozenset(".^$*+?{}[]\\|()")

@@ -1,7 +1,5 @@
 """A scanner for filter text, which reads operators, quoted strings and words from left to right."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Final, NamedTuple, NoReturn

@@ -4,8 +4,6 @@ search text.
 Texts are also searched for in the escaped forms that JSON libraries write.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from datetime import tzinfo

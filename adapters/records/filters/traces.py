@@ -1,7 +1,5 @@
 """Extraction and comparison of the trace and correlation IDs in record headers."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """The one comparison of a typed key with a decoded key."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode
 from contextlib import suppress

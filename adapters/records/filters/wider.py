@@ -1,7 +1,5 @@
 """Suggests a wider filter for one that matched nothing, because records are matched more strictly than lists."""
 
-from __future__ import annotations
-
 import re
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Counts the frequent keys and the distinct keys of a stream of records, in bounded memory."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from hashlib import blake2b

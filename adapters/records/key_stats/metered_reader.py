@@ -1,7 +1,5 @@
 """Fetches the ranges of a sample within its byte limit, and reuses the batches that two ranges share."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import inf
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The limits of a key sample, and its result."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from enum import StrEnum

@@ -3,8 +3,6 @@
 Neighbouring records tend to be alike, so each partition is read in several places.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from heapq import nlargest
 from operator import itemgetter

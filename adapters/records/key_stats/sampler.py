@@ -1,7 +1,5 @@
 """Reads a sample of a topic's records that is bounded in records, bytes and time."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

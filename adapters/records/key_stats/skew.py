@@ -1,7 +1,5 @@
 """Measures how unevenly a topic's partitions are written, and names the cause from a sample of its keys."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import ceil
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Counts the sampled records of each range, and weights the counts by the offsets that the range represents."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace

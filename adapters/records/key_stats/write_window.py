@@ -1,7 +1,5 @@
 """Finds the offsets that each partition of a topic received recently, without waiting for new writes."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
@@ -16,7 +14,7 @@ WINDOWS_S: Final = (3_600.0, 86_400.0, 7 * 86_400.0)
 MIN_RECORDS_PER_PARTITION: Final = 100
 """The mean number of records below which chance alone makes partitions look skewed."""
 _CLOCK_TOLERANCE_S: Final = 600.0
-_OffsetsSince = Callable[[Sequence[int], float], Awaitable[dict[int, int] | None]]
+type _OffsetsSince = Callable[[Sequence[int], float], Awaitable[dict[int, int] | None]]
 
 
 class WriteWindow(NamedTuple):

@@ -1,7 +1,5 @@
 """Describes what undecoded keys and values look like, and names the option that decodes them."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.data_formats import DataFormat

@@ -1,7 +1,5 @@
 r"""Finds the bytes that a search spells: in hexadecimal or base64, as a UUID or an IP address, or with `\x01`."""
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64decode, b64encode

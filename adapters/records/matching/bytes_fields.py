@@ -1,7 +1,5 @@
 """Tests a field condition against the bytes of a field, which JSON displays as base64 or as text."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Rewrites a filter's conditions to test keys, values and headers as they are displayed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import replace
@@ -27,7 +25,7 @@ from ktui.adapters.records.matching.verdicts import ValueBatch
 _SCALAR_TEXT: Final = re.compile(rb"[-+.0-9a-f]+")
 """Part of a number or a UUID."""
 _NUMBER: Final = re.compile(rb"[-+.0-9e]+")
-_Test = Callable[[c.RecordContents], bool]
+type _Test = Callable[[c.RecordContents], bool]
 
 
 class ConditionRewriter:

@@ -1,7 +1,5 @@
 """Explains the result of a key search by showing stored keys."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Tests a field condition against decoded values, and finds out where it does not apply."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

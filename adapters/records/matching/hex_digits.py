@@ -1,7 +1,5 @@
 """Compares typed hexadecimal digits with the stored bytes, whichever notation displays them."""
 
-from __future__ import annotations
-
 import re
 from functools import cached_property
 from typing import Final

@@ -1,7 +1,5 @@
 """Tests a condition on a field of structured keys, such as `key.id=7`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.common.decoded_text import DecodedText, TextForm

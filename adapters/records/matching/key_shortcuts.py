@@ -1,7 +1,5 @@
 """Remembers how keys were decoded, so that a search can dismiss similar keys without the whole decoder."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.decoded_text import DecodedText, TextForm

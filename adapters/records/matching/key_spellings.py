@@ -1,7 +1,5 @@
 """The bytes in which a typed key may be stored."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

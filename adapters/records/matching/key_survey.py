@@ -1,7 +1,5 @@
 """Finds out from samples how a topic's keys are stored."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Final
 

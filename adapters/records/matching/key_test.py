@@ -1,7 +1,5 @@
 """Tests one condition against decoded keys, and finds out whether any stored key could have matched."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Sequence
 from itertools import repeat

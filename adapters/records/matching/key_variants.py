@@ -1,7 +1,5 @@
 """Recognizes other spellings of a typed key: its binary forms, and text that a person would call the same."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from itertools import dropwhile

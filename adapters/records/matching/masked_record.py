@@ -1,7 +1,5 @@
 """A stand-in for a record, which gives a filter the masked text in place of the stored bytes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart

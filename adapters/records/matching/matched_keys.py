@@ -1,7 +1,5 @@
 """Keeps track of the different stored keys that one typed key selects. Kafka identifies a key by its bytes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.records.filters.conditions import PartialRecord, RecordContents

@@ -1,7 +1,5 @@
 """Applies a tail's formats to its filter, while keeping the byte search wherever that search is reliable."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Decodes the keys or the values that a filter tests, and remembers what they looked like."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace

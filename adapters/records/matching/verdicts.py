@@ -4,8 +4,6 @@ A verdict is True or False only if testing the record alone would give that resu
 as that a value is undecodable. Otherwise it is None, and the record is tested alone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from copy import copy
 from functools import cached_property, partial

@@ -1,7 +1,5 @@
 """Masks each record before a web visitor's filter tests it, so that neither matches nor hints reveal masked data."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Final

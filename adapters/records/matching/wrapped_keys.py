@@ -1,7 +1,5 @@
 """Recognizes a typed key inside a wrapper that ktui does not understand, which puts a miss in doubt."""
 
-from __future__ import annotations
-
 import re
 from functools import cached_property
 from typing import Final

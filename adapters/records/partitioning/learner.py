@@ -1,7 +1,5 @@
 """Inference of the producers' partitioner from sampled records. The result is evidence, not proof."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import islice

@@ -6,8 +6,6 @@ original murmur2 of kafkajs, which uses floating point and reads the last bytes 
 String.hashCode (Scala producers, Spring Cloud Stream and older kafka-node).
 """
 
-from __future__ import annotations
-
 import struct
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -15,8 +13,8 @@ from itertools import repeat
 from typing import Final
 from zlib import crc32
 
-Hash = Callable[[bytes], int]
-HashToPartition = Callable[[int, int], int]
+type Hash = Callable[[bytes], int]
+type HashToPartition = Callable[[int, int], int]
 """A function that maps an unsigned 32-bit hash and a partition count to a partition."""
 
 DEFAULT_PARTITIONER: Final = "murmur2"

@@ -1,7 +1,5 @@
 """Counts records by the values of their fields, in bounded memory."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial

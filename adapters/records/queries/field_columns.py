@@ -1,7 +1,5 @@
 """The values of a field in a whole batch, and their selection from JSON documents."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
 from functools import cache

@@ -1,7 +1,5 @@
 """Reads the fields of records as they are displayed: decoded and masked."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from copy import copy
 from dataclasses import replace

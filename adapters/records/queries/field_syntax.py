@@ -1,7 +1,5 @@
 """Parses lists of record fields, such as `time:5m,key,.customer.id`."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

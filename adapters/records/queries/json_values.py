@@ -3,8 +3,6 @@
 A float is held as the bytes of its text. Unlike `ExactFloat`, that needs no Python call for each number.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from json.encoder import encode_basestring

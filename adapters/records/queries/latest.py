@@ -1,7 +1,5 @@
 """Keeps the latest record of each key as compaction does: per partition, by offset, and comparing bytes."""
 
-from __future__ import annotations
-
 import heapq
 import marshal
 from collections import defaultdict

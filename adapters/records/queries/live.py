@@ -1,7 +1,5 @@
 """Runs a query for a screen, which receives snapshots as it does from a tail."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -3,8 +3,6 @@
 The steps are: the latest record of each key, the filter, the selected group, and then the counter or the output.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
@@ -54,7 +52,7 @@ from ktui.adapters.records.tail_spec import Delivery, TailSpec
 from ktui.adapters.records.tail_start import Since
 from ktui.adapters.records.visitors import key_refusal
 
-Output = Callable[[Sequence[Record]], Awaitable[None]]
+type Output = Callable[[Sequence[Record]], Awaitable[None]]
 _BATCH_RECORDS: Final = 500
 _BATCH_BYTES: Final = 1 << 20
 

@@ -1,7 +1,5 @@
 """The values of the field `key` that need more than their text: keys that look alike, and readable binary keys."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from json.encoder import encode_basestring

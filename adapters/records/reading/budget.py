@@ -1,7 +1,5 @@
 """Bandwidth limiting for a tail, which delays the next fetch, and measurement of recent throughput."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import deque

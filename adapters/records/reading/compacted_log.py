@@ -1,7 +1,5 @@
 """Reads the latest record of each key from one of MirrorMaker's internal topics, with a limit on the work."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Confirms a tail's metadata without delaying its start, and records the doubts that remain."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

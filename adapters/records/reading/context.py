@@ -1,7 +1,5 @@
 """The state shared by the parts of a running tail: its spec, partitions, counters and partitioner evidence."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Iterable, Sequence

@@ -4,8 +4,6 @@ That a broker does not know the topic proves nothing. In ZooKeeper mode, a broke
 requests before the controller has sent it any topics, which can take minutes after a restart of the whole cluster.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.types import TopicDescription

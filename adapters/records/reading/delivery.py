@@ -2,8 +2,6 @@
 the readers.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from math import inf

@@ -1,7 +1,5 @@
 """Explains a leader that keeps denying that it leads, if its address leads to another broker."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The coordinator of a tail. It tracks leaders, sets start offsets, starts broker readers and decides when to stop."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import Final

@@ -3,8 +3,6 @@
 Such a record may have been written at any time. It is old if a record from before the tail's beginning follows it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

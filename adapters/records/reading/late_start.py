@@ -3,8 +3,6 @@
 Its current end lies after the records that were written meanwhile, so the earlier end is estimated by time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from typing import Final

@@ -1,7 +1,5 @@
 """Lookup of the partition leaders and offsets of a topic."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping

@@ -1,7 +1,5 @@
 """Reading of the records before and after an offset in a partition, regardless of any filter."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.reader import PartitionReader

@@ -1,7 +1,5 @@
 """A preview of the last few records of a topic, read with a bounded number of small fetches."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import field

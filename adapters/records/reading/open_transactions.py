@@ -1,7 +1,5 @@
 """Waits for the records that open transactions hold back, in a tail that does not follow."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ktui.adapters.client.connections.pool import BrokerPool

@@ -1,7 +1,5 @@
 """The read state of one partition in a running tail. It is modified only on the feed's event loop."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Final

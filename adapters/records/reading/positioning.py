@@ -1,7 +1,5 @@
 """Resolution of the start offset of each partition, and of its stop offset if the tail does not follow."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from functools import partial
@@ -51,7 +49,7 @@ from ktui.adapters.records.tail_start import (
 _RETRY_BACKOFF_S = 0.2
 _USE_OFFSET_HINT = "Start at an offset instead, e.g. -100, +5000 or earliest"
 
-PartitionEnds = Mapping[int, int | AdapterError]
+type PartitionEnds = Mapping[int, int | AdapterError]
 
 
 class NoTimestampsError(NotSupportedError):

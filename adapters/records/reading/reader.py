@@ -1,7 +1,5 @@
 """The fetch loop for the partitions of one broker. The next fetch runs while the previous response is scanned."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager

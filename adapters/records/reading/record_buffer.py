@@ -1,7 +1,5 @@
 """The receivers of matched records: a bounded buffer for a screen, and a queue for a command."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import AsyncIterator, Sequence

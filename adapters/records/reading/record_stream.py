@@ -1,7 +1,5 @@
 """Decoding of the batches that a `PartitionReader` fetches into records, a bounded amount at a time."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Sampling of keys from the head and tail of every partition, to infer the partitioner."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from typing import Final

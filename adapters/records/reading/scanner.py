@@ -4,8 +4,6 @@ A small response can decompress to gigabytes. So the scan of a partition pauses 
 delivery, and its remaining batches stay compressed. The other partitions continue, because delivery may wait for them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Iterable, Sequence

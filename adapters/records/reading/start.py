@@ -1,13 +1,11 @@
 """The entry points that start a tail: for a screen in another thread, or for a command that consumes every record."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import Future
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Final, Protocol
 
 from ktui.adapters.client.authentication.client_properties import read_rack
 from ktui.adapters.client.client import KafkaClient
@@ -40,9 +38,8 @@ from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import Start
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.decoding.schemas import SchemaRegistry
+lazy from ktui.adapters.records.decoding.schemas import SchemaRegistry, create_schema_registry
+lazy from ktui.adapters.records.matching.visitor_matcher import VisitorMatcher
 
 _MAX_REREAD_OFFSETS: Final = 200_000
 """The maximum number of offsets to reread for a new filter. This takes a few seconds on a rate-limited tail."""
@@ -303,7 +300,6 @@ def registry_for(target: ConnectionConfig) -> SchemaRegistry | None:
     """Create the schema cache for a connection, or return None if it has no registry or schema files."""
     if not (target.schema_registry or target.schema_files):
         return None
-    from ktui.adapters.records.decoding.schemas import create_schema_registry
 
     url = target.schema_registry
     return create_schema_registry(url, target.via, target.registry_trust(url), target.schema_files)
@@ -329,8 +325,6 @@ def make_filter_adapter(
     masks = Masks(target.mask_rules)
     matcher = DisplayMatcher
     if target.visitor_masks is not None and target.mask_rules:
-        from ktui.adapters.records.matching.visitor_matcher import VisitorMatcher
-
         masks = target.visitor_masks(target.mask_rules)
         matcher = VisitorMatcher
     # An example key is shown in the format that it has, even if the user stated another.

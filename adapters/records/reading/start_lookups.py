@@ -1,7 +1,5 @@
 """Looks up a tail's start offsets in one task per leader, so that a hung leader does not hold up the others."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from contextlib import suppress

@@ -2,8 +2,6 @@
 can arrive.
 """
 
-from __future__ import annotations
-
 import asyncio
 from bisect import bisect_right
 from collections import deque

@@ -5,8 +5,6 @@ usually takes milliseconds, but lasts for the whole outage if the partition is u
 its high watermark is a lower bound for the end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode

@@ -3,8 +3,6 @@
 Without these notes, it would seem that nothing matches.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final
 
@@ -13,7 +11,7 @@ from ktui.adapters.common.parsing.json_fields import ABSENT, try_parse_json
 from ktui.adapters.records.decoding.writer_schema import detect_writer_schema
 from ktui.adapters.records.matching.part_reader import KEYS_AS_BYTES as KEYS_AS_BYTES
 
-Headers = Sequence[tuple[str, bytes | None]]
+type Headers = Sequence[tuple[str, bytes | None]]
 NO_JSON: Final = "Some values are not JSON, so field conditions do not match them."
 NO_REGISTRY: Final = "Some values use a schema. Filtering on their fields requires --schema-registry."
 NO_TIME: Final = (

@@ -1,7 +1,5 @@
 """A record as editable form text, and the record that results from the edits."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
@@ -15,7 +13,7 @@ from ktui.adapters.records.writing.lines import parse_header
 from ktui.adapters.records.writing.new_records import Header, NewRecord
 from ktui.frozen import frozen
 
-FieldTexts = Mapping[str, str]
+type FieldTexts = Mapping[str, str]
 _MAX_HEADER_BYTES: Final = 1_000
 """The size of the largest header value that is shown. Stack traces are usually larger."""
 _OMITTED_SUFFIX: Final = " bytes, unchanged>"

@@ -1,7 +1,5 @@
 """Creates the editable draft of a record, using its writer schemas where they are available."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from ktui.adapters.common import daemon_thread

@@ -1,7 +1,5 @@
 """Cluster lookups before a resend: the record's full value, and newer records with the same key."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from contextlib import suppress

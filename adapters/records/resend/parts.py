@@ -1,7 +1,5 @@
 """Converts a record's key or value to editable text, and the edited text back to bytes."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import field, replace
 from enum import Enum, auto

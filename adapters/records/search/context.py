@@ -1,7 +1,5 @@
 """The combined state of a search: totals across its topics and the records delivered so far."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

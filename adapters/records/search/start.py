@@ -3,8 +3,6 @@
 A search runs either in another thread, for a screen, or for a command that consumes every record.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Callable

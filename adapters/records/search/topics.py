@@ -1,7 +1,5 @@
 """Resolves a search's topic list, such as `order*,payments`, to topic names."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

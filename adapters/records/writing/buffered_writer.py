@@ -1,7 +1,5 @@
 """Writes a stream of records to one topic: fills batches, sends them, and counts what was stored."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections import defaultdict, deque

@@ -3,8 +3,6 @@
 Partitions are written independently, so the stored lines need not be the first ones.
 """
 
-from __future__ import annotations
-
 import shlex
 import time
 from collections.abc import Iterable, Iterator

@@ -374,7 +374,7 @@ def _exact_values(
         yield from encoder.exact_contents(data, decoded, RecordPart.VALUE, headers)
 
 
-LineParser = TextLineParser | JsonLineParser
+type LineParser = TextLineParser | JsonLineParser
 
 
 def _json_option_hint(line: bytes) -> str:

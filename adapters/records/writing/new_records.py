@@ -1,7 +1,5 @@
 """Records to produce, and the offsets at which they were stored."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Prepares records for their target topic: applies the partitioner, and warns if a copy moves a key."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from ktui.adapters.client.types import TopicDescription

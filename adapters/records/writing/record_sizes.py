@@ -1,7 +1,5 @@
 """Checks record sizes before sending, because a broker reads an oversized record completely before rejecting it."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.client.batches.builder import BATCH_HEADER_BYTES, BatchBuilder, encode_headers

@@ -1,7 +1,5 @@
 """Checks which record timestamps a topic accepts. Source: LogValidator.java and LogConfig.java."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

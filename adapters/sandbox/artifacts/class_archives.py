@@ -7,8 +7,6 @@ Such an archive builds on a base archive of the runtime's own classes. If the ru
 module creates it, which takes about a second. Java validates archives itself and ignores any that do not match.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import subprocess

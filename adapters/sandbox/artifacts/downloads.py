@@ -2,8 +2,6 @@
 download by jgo.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 import shutil
@@ -17,6 +15,7 @@ from pathlib import Path
 from typing import Any, Final
 
 import platformdirs
+lazy from jgo.maven import MavenContext, PythonResolver
 
 from ktui.adapters.sandbox.errors import MissingExtraError, SandboxError
 from ktui.adapters.sandbox.locked_jars import LockedJar, locked_jars
@@ -159,8 +158,6 @@ def _load_jgo_settings() -> Any:
 
 def _create_maven_context(settings: Any, incoming: Path, tracker: _DownloadTracker) -> Any:
     """Create a jgo Maven context that downloads into `incoming` and reports its progress to `tracker`."""
-    from jgo.maven import MavenContext, PythonResolver
-
     logging.getLogger("jgo").setLevel(logging.ERROR)
     context = MavenContext(
         resolver=PythonResolver(progress_callback=tracker.file),

@@ -1,7 +1,5 @@
 """The servers' Java runtime: the system's if it is new enough, or else the one from the `sandbox` extra."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

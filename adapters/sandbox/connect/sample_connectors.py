@@ -4,8 +4,6 @@ The source writes lines of text. The failing sink parses them as JSON, which is 
 its `value.converter` fixes it.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The configuration of the sandbox's Connect workers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

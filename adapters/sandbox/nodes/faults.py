@@ -1,7 +1,5 @@
 """Fault injection for sandbox nodes, using signals."""
 
-from __future__ import annotations
-
 import signal
 from typing import Final
 

@@ -4,8 +4,6 @@ It reads from a pipe that only that program holds open. Run it as `python -m
 ktui.adapters.sandbox.nodes.guardian DIRECTORY PID STARTED`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

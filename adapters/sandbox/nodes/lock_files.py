@@ -1,7 +1,5 @@
 """Blocking cross-process file locks, which are released however the holder exits."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

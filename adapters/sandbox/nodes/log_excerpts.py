@@ -1,7 +1,5 @@
 """Excerpts from a server's log that explain why it failed."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Final

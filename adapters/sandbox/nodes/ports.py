@@ -5,8 +5,6 @@ itself on it. Sandbox ports therefore lie below that range. A locked registry fi
 sandboxes owns each port, even while its node is down.
 """
 
-from __future__ import annotations
-
 import random
 import socket
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Process control by PID and start time, so that a reused PID is never signaled. It uses only the standard library."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -1,7 +1,5 @@
 """Readiness probes that use the cheapest request for each type of node. They use only the standard library."""
 
-from __future__ import annotations
-
 import http.client
 import socket
 import struct

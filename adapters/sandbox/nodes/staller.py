@@ -3,8 +3,6 @@
 The pauses are shorter than every session timeout, so a broker stays in the ISR.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

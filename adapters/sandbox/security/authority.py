@@ -1,7 +1,5 @@
 """A throwaway certificate authority that uses `openssl` to issue both valid and deliberately invalid certificates."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Creation of a sandbox's SCRAM users through any broker, with version 0 of AlterUserScramCredentials."""
 
-from __future__ import annotations
-
 import hashlib
 import secrets
 import struct

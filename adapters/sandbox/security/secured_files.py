@@ -1,7 +1,5 @@
 """The security files of a secured sandbox: its CA, certificates, passwords and client properties."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os

@@ -1,7 +1,5 @@
 """The note that a backup carries about groups that kept committing while it was taken."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import Final
 

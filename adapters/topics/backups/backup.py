@@ -1,7 +1,5 @@
 """Takes a backup of one topic. It only reads from the cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Predicts whether a topic accepts a large record, which ktui and then the broker may compress."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Copies the committed records of a topic into a backup file, and notes the offsets that could not be read."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter, deque
 from collections.abc import Mapping, Sequence

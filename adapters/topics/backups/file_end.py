@@ -1,7 +1,5 @@
 """The last line of a backup file, which can be replaced without reading or writing the records again."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 from pathlib import Path

@@ -4,8 +4,6 @@ The field names are stored, and every released format must stay readable. Reader
 with a default can be added to a format. A change that an older reader must not ignore needs a new version.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated, Final
 

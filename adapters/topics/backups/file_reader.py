@@ -1,7 +1,5 @@
 """Reads a backup file in blocks of whole lines, with bounded memory."""
 
-from __future__ import annotations
-
 import codecs
 import io
 import stat

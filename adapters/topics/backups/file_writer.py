@@ -1,7 +1,5 @@
 """Writes a backup file, which gets its name only once it is finished and on disk."""
 
-from __future__ import annotations
-
 import errno
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """Saves the offsets that groups committed during a backup, because deleting the topic destroys them."""
 
-from __future__ import annotations
-
 import asyncio
 
 from msgspec import structs

@@ -1,7 +1,5 @@
 """Notices that a topic without an ID was recreated during its backup."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Sorts the groups that have offsets on a topic into what a backup stores about them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Final
 

@@ -3,8 +3,6 @@
 `gzip.GzipFile` would gain nothing from a thread, because it needs the GIL again after every few kilobytes.
 """
 
-from __future__ import annotations
-
 import io
 import zlib
 from collections import deque

@@ -1,7 +1,5 @@
 """Writes a gzip stream (RFC 1952) whose pieces are compressed in parallel, as pigz does."""
 
-from __future__ import annotations
-
 import struct
 import zlib
 from collections import deque

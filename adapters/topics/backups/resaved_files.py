@@ -1,7 +1,5 @@
 """Handles backup files that an editor or an archiver has saved again. The topic may be gone, so they matter."""
 
-from __future__ import annotations
-
 import codecs
 import shlex
 from itertools import chain, count

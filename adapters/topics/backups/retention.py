@@ -1,7 +1,5 @@
 """Interprets the configs that decide when a topic deletes records."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ktui.adapters.client.protocol.topic_settings import topic_settings

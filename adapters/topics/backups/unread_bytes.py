@@ -1,7 +1,5 @@
 """Checks a backup's holes against the size of the log: compaction frees bytes, and damage only hides them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Final

@@ -1,7 +1,5 @@
 """Produces the records of a verified backup, and translates the source's offsets into the target's."""
 
-from __future__ import annotations
-
 import asyncio
 from bisect import bisect_left
 from collections import defaultdict

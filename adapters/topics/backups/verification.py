@@ -1,7 +1,5 @@
 """Verifies a whole backup file, and measures what a restore must know about its records."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Finds the differences between pairs of topics. What cannot be read is unknown, and never a difference."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import Final, NamedTuple

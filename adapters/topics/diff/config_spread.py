@@ -1,14 +1,12 @@
 """Finds how the values of configs are spread over the topics or brokers of one cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.cluster.config_comparison import normalize_config_value
 
-_Configs = Mapping[str, ConfigValue]
+type _Configs = Mapping[str, ConfigValue]
 _BROKER_IDENTITY: Final = frozenset(
     {
         "broker.id", "node.id", "broker.rack", "listeners", "advertised.listeners", "host.name", "port",

@@ -1,7 +1,5 @@
 """Decides whether a difference makes the target a weaker home for a topic's records and clients."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Final
 

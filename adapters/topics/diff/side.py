@@ -1,7 +1,5 @@
 """One of the two clusters of a comparison, and the reads that its snapshot does not cover."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Final

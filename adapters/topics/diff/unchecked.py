@@ -1,7 +1,5 @@
 """Collects what a comparison could not check, so that a thousand topics with one cause make one line."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from typing import Final

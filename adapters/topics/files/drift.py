@@ -1,7 +1,5 @@
 """Finds where a cluster differs from the topics that files declare. What cannot be read is never a difference."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from ktui.adapters.cluster.config_comparison import normalize_config_value

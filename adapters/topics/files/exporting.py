@@ -1,7 +1,5 @@
 """Takes the definitions of topics from a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.client.requests.config_values import ConfigSource

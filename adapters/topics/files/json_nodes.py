@@ -1,7 +1,5 @@
 """Parses JSON into the nodes of YAML, whose own parser rejects surrogate pairs and one document per line."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Decides whether the files beside a kustomization are the resources that Kustomize would render."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple

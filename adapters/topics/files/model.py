@@ -1,7 +1,5 @@
 """The definition of a topic, as a `KafkaTopic` resource states it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from typing import Final

@@ -1,7 +1,5 @@
 """Reads the topics that files and directories of Kubernetes resources declare."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Finds the `KafkaTopic` resources in a YAML document, and checks their fields."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from difflib import get_close_matches

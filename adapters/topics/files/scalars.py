@@ -1,7 +1,5 @@
 """Reads YAML scalars as Kubernetes does, which differs from both YAML 1.1 and 1.2."""
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
 from math import isfinite

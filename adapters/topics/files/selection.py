@@ -1,7 +1,5 @@
 """Selects the resources that one cluster's Topic Operator would apply."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Writes topic definitions as `KafkaTopic` resources."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterable, Mapping

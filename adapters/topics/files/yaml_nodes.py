@@ -1,7 +1,5 @@
 """Parses YAML into nodes, which keep their lines and their spelling. No object is constructed, whatever the tags."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import chain
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Presents the rate history of groups of topics as that of single topics, so that the same code draws both."""
 
-from __future__ import annotations
-
 from array import array
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence

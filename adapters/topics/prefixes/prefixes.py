@@ -1,7 +1,5 @@
 """Groups topics by the prefixes of their names. A group has every topic with its prefix, so groups never overlap."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence

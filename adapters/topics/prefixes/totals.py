@@ -1,7 +1,5 @@
 """Sums the partitions, health, sizes and rates of topics. A sum with an unknown part is a `LowerBound`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property

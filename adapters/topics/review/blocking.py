@@ -4,8 +4,6 @@ Most open transactions end within moments, and one in the active segment blocks 
 reported only if it is hanging, or if it is old or large and its last stable offset is seen to stand still.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Collection, Mapping

@@ -1,7 +1,5 @@
 """The rules for compacted topics that do not shrink."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from typing import Final
 

@@ -3,8 +3,6 @@
 A rebalancing group counts as a consumer only of the topics on which it has offsets or assignments.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

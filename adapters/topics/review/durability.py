@@ -1,7 +1,5 @@
 """The rule for replicated topics that reject writes as soon as one broker is down."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.partitions import partition_at

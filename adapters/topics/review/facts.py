@@ -1,7 +1,5 @@
 """What a review has read about one topic and about the cluster. The rules decide on these facts alone."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple

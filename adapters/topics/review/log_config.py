@@ -1,7 +1,5 @@
 """The topic configs that decide when records are deleted or compacted."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

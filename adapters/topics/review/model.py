@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from ktui.adapters.cluster.topics import ReplicaCounts
 from ktui.adapters.topics.users.model import TopicUsers
 from ktui.frozen import frozen
+lazy from ktui.adapters.cluster.topics import Topic
+lazy from ktui.adapters.transactions.model import PartitionTransaction
 
 if TYPE_CHECKING:
     from ktui.adapters.client.types import OffsetAndTimestamp
     from ktui.adapters.cluster.model import ReadFailure
-    from ktui.adapters.cluster.topics import Topic
     from ktui.adapters.records.key_stats.model import KeyStats
     from ktui.adapters.topics.review.log_config import LogConfig
-    from ktui.adapters.transactions.model import PartitionTransaction
 
 MINUTE_MS: Final = 60_000
 HOUR_MS: Final = 60 * MINUTE_MS

@@ -1,7 +1,5 @@
 """Recognizes by name the topics that Kafka and its tools manage themselves."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.topics.users.names import guess_owner
 

@@ -4,8 +4,6 @@ Above `MAX_FUTURE_SEARCHES`, a future record is found only an hour after it was 
 is shorter than that. Until then, the record delays nothing.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
@@ -28,7 +26,7 @@ from ktui.adapters.topics.review.model import DAY_MS, HOUR_MS
 
 MAX_FUTURE_SEARCHES: Final = 10_000
 """The number of active partitions up to which each is searched for a future record of the last hour."""
-Select = Callable[[TopicFacts], Iterable[int]]
+type Select = Callable[[TopicFacts], Iterable[int]]
 """A function that returns the partitions of a topic to which a search applies."""
 
 

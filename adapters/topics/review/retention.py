@@ -8,8 +8,6 @@ that is the future record. The finding has no command, because `retention.bytes`
 clients cannot see where the segment ends.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Runs a topic review: reads the cheap facts of all topics, then the costly ones of suspects, and applies the rules."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ must hold for the last hour, the last day and the last five minutes, as far as e
 `retention.bytes` has deleted records of the last hour, the period that all partitions retain takes its place.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Names the cause of the worst skews from a small sample of each topic's records."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
@@ -13,6 +11,8 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.key_stats.model import KeyShare, SampleLimits
 from ktui.adapters.topics.review.model import Finding, Skew
+lazy from ktui.adapters.records.key_stats.sampler import sample_keys
+lazy from ktui.adapters.records.visitors import key_refusal
 
 MAX_SAMPLED_TOPICS: Final = 5
 _LIMITS: Final = SampleLimits(records=5_000, bytes=8 << 20, seconds=8.0)
@@ -26,11 +26,6 @@ async def with_skew_causes(
     results = list(findings)
 
     async def sample(index: int) -> None:
-        # Most reviews need no record decoders.
-        from ktui.adapters.records.key_stats.sampler import (
-            sample_keys,
-        )
-
         skew = skews[index]
         topic = topics.get(findings[index].topic)
         assert topic is not None
@@ -54,7 +49,6 @@ def _reject_masked_keys(target: ConnectionConfig | None, topic: str, keys: Seque
     """Raise AdapterError if the cause would tell a web visitor how many masked keys are equal."""
     if target is None or target.visitor_masks is None:
         return
-    from ktui.adapters.records.visitors import key_refusal
 
     headers = tuple(header for key in keys for header in key.record.headers)
     if key_refusal(target.visitor_masks(target.mask_rules), topic, headers):

@@ -1,7 +1,5 @@
 """Reads the size of every replica and the log configs of the topics under review."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Sequence

@@ -5,8 +5,6 @@ timestamps, so a topic is not idle, emptied or never written if its end offsets 
 console, between two reviews.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

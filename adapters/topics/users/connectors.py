@@ -1,7 +1,5 @@
 """Finds the connectors that read or write some topics."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """Finds the groups that consume some topics, and reads the topologies of Kafka Streams groups on the way."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial

@@ -1,13 +1,11 @@
 """Finds the topics that MirrorMaker copies or writes, and the groups that it has checkpoints for."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.mirror_topics import (
@@ -28,9 +26,7 @@ from ktui.adapters.records.decoding.mirror_records import (
 from ktui.adapters.topics.users.model import Check, Gap, MirrorProgress, Role, TopicUser, UserKind
 from ktui.adapters.topics.users.names import BY_NAME
 from ktui.adapters.topics.users.sources import UserSources
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.reading.compacted_log import CompactedLog, LogEntry
+lazy from ktui.adapters.records.reading.compacted_log import CompactedLog, LogEntry, read_compacted
 
 _MAX_RECORDS: Final = 50_000
 _MAX_QUICK_RECORDS: Final = 2_000
@@ -95,9 +91,6 @@ class MirrorScan:
         return GroupCheckpoints(tuple(sorted({alias for alias, _ in found})), offsets) if found else None
 
     async def _read(self, internal: MirrorTopic) -> None:
-        # Imported lazily, because the record decoders are slow to load and most clusters have no such topic.
-        from ktui.adapters.records.reading.compacted_log import read_compacted
-
         sources = self._sources
         name = internal.name
         limit = _MAX_QUICK_RECORDS if sources.is_quick else _MAX_RECORDS

@@ -1,7 +1,5 @@
 """The users of a topic, with the evidence for each, and the checks that could not be made."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Guesses a topic's owner from its name. Evidence from the other checks replaces these guesses."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

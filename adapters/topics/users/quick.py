@@ -1,7 +1,5 @@
 """A search with limited work and time, for the screens and commands that only show a topic's users."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Final
 

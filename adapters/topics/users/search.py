@@ -1,14 +1,12 @@
 """Runs the checks for the users of some topics concurrently, and merges their results."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.timeouts import network_timeout
@@ -30,9 +28,8 @@ from ktui.adapters.topics.users.model import Check, Gap, Role, TopicUser, TopicU
 from ktui.adapters.topics.users.names import guess_owner
 from ktui.adapters.topics.users.sources import TIMED_OUT, UserSources
 from ktui.adapters.topics.users.streams import GroupUsers, application_of
-
-if TYPE_CHECKING:
-    from ktui.adapters.topics.users.connectors import ConnectorScan
+lazy from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry, subject_topic
+lazy from ktui.adapters.topics.users.connectors import ConnectorScan
 
 _MAX_QUICK_GROUPS: Final = 500
 """The most groups of one coordinator that a quick search reads."""
@@ -184,16 +181,12 @@ class UserSearch:
 
     async def _check_connectors(self) -> None:
         if self._sources.target.connect:
-            from ktui.adapters.topics.users.connectors import ConnectorScan
-
             self._connectors = ConnectorScan(self._sources)
             await self._connectors.run()
 
     async def _check_subjects(self) -> None:
         target = self._sources.target
         if url := target.schema_registry:
-            from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry, subject_topic
-
             registry = SubjectRegistry(url, target.timeout_s, target.via, target.registry_trust(url))
             for subject in await self._sources.once("subjects", partial(call_registry, registry.names)):
                 if (topic := subject_topic(subject)) is not None:

@@ -1,7 +1,5 @@
 """The reads that do not depend on the topic, cached so that a plan for many topics or groups makes each once."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection

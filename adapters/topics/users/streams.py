@@ -4,8 +4,6 @@ The streams protocol reports an application's topology. Under the classic protoc
 the assignor `stream`, and a stopped one can only be guessed from the names of its internal topics.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator

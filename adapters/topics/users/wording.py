@@ -1,7 +1,5 @@
 """The phrases for a topic's users that plans, commands and screens share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

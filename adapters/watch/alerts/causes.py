@@ -1,7 +1,5 @@
 """Selects the problems in a cluster state that deserve an alert, and decides when they have recovered. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Iterator, Mapping
 from enum import StrEnum
 from typing import Final
@@ -34,7 +32,7 @@ from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind
 from ktui.adapters.transactions.model import TRANSACTIONS
 from ktui.adapters.watch.alerts.model import BLIND, Observation
 
-Annotate = Callable[[Problem], Mapping[str, str]]
+type Annotate = Callable[[Problem], Mapping[str, str]]
 """A function that returns the alert annotations for a problem."""
 
 PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {

@@ -1,7 +1,5 @@
 """Counts the times that a problem has returned, so that its alert says so and gives no early all-clear."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass, field
 from typing import Any, Final

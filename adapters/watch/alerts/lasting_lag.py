@@ -1,7 +1,5 @@
 """Keeps a group's alert firing through a brief improvement, such as one commit or one dip in lag."""
 
-from __future__ import annotations
-
 from ktui.adapters.groups.consumed import consumed_partitions
 from ktui.adapters.groups.health import FAR_BEHIND_S, has_members, is_still_committed
 from ktui.adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail

@@ -1,7 +1,5 @@
 """The data types of observed problems and of alerts. All times are in seconds since the epoch."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

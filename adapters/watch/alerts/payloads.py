@@ -1,7 +1,5 @@
 """Builds the JSON payloads of alerts, for Alertmanager's API and for webhooks in Alertmanager's format."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Iterable
@@ -10,7 +8,7 @@ from typing import Any, Final
 from ktui.adapters.common.parsing.timestamps import iso_utc
 from ktui.adapters.watch.alerts.model import TEST, Alert
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 VALID_S: Final = 3_600.0
 """How long Alertmanager keeps an alert without an update. It is long enough to survive a watcher restart."""

@@ -3,8 +3,6 @@
 A URL may contain a token, so only its host is ever shown.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json

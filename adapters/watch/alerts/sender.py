@@ -1,7 +1,5 @@
 """Sends alerts to one receiver, retrying until it accepts them. A hung receiver delays no other receiver."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

@@ -4,8 +4,6 @@ An alert that fires again replaces its undelivered resolution. One that is alrea
 even at `MAX_ALERTS_PER_KIND`.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -36,7 +34,7 @@ _DROPS: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED, ProblemK
 _SUMMARY: Final = " summary"
 """The suffix that turns a kind into the cause name of its summary alert. No problem has such a key."""
 
-IsRecovered = Callable[[str, str | None], bool]
+type IsRecovered = Callable[[str, str | None], bool]
 """A function that takes a cause's kind and subject, and returns whether it is confirmed gone or less severe."""
 
 

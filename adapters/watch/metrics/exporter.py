@@ -1,7 +1,5 @@
 """Keeps the offsets and consumer groups of a live cluster up to date, and a metrics page ready to serve."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time

@@ -1,7 +1,5 @@
 """Writes consumer group metrics. Lag is the end offset minus the committed offset, as in Kafka's own tools."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 from itertools import groupby

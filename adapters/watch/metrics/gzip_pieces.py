@@ -3,8 +3,6 @@
 Prometheus would accept several concatenated gzip streams, but some clients stop after the first.
 """
 
-from __future__ import annotations
-
 import struct
 import zlib
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Writes the metrics of the MirrorMaker flows into a cluster."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.mirror.incoming import IncomingFlows

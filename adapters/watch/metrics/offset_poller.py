@@ -3,8 +3,6 @@
 Each leader is queried separately, so a slow broker delays only its own partitions.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Mapping

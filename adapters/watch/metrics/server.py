@@ -1,7 +1,5 @@
 """Serves pre-rendered metrics over HTTP on background threads: `/metrics` for all clusters, `/metrics/NAME` for one."""
 
-from __future__ import annotations
-
 import logging
 import socket
 import socketserver
@@ -33,7 +31,7 @@ _WRITE_BYTES: Final = 64 << 10
 _POLL_S: Final = 1.0
 """How often the idle server checks for `shutdown`. Requests wake it at once."""
 
-PageProviders = Mapping[str, Callable[[], CompressedPage]]
+type PageProviders = Mapping[str, Callable[[], CompressedPage]]
 """A thread-safe function that returns the latest page, for each cluster name."""
 
 

@@ -1,7 +1,5 @@
 """Renders metrics in the Prometheus text format, version 0.0.4."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from functools import cache
@@ -39,7 +37,7 @@ class SampleSubject(NamedTuple):
     group: str | None = None
 
 
-MetricsPage = Mapping[MetricFamily, Sequence[tuple[SampleSubject, bytes]]]
+type MetricsPage = Mapping[MetricFamily, Sequence[tuple[SampleSubject, bytes]]]
 """The samples of one cluster, without the cluster label. Each line starts with its line break."""
 
 
@@ -53,7 +51,7 @@ class _SampleBlock(NamedTuple):
     """The number of lines for each subject."""
 
 
-CompressedPage = Mapping[MetricFamily, Sequence[_SampleBlock]]
+type CompressedPage = Mapping[MetricFamily, Sequence[_SampleBlock]]
 """A page that is ready to send. Compressing a large page takes seconds, so it is done before the scrape."""
 
 

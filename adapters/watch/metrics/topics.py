@@ -1,7 +1,5 @@
 """Writes the metrics for brokers, topics and partitions."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.health import effective_min_isr

@@ -1,13 +1,11 @@
 """Provides a ZooKeeper session for reading configs, or says what its absence means."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Final, Protocol
 
 from ktui.adapters.client.connections.blocking.policy import Outage, Reach
 from ktui.adapters.common.backoff import Attempts
@@ -26,9 +24,9 @@ from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.srvr import SrvrQuery
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
-
-if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.source import ZooKeeperSource
+lazy from ktui.adapters.zookeeper.cluster_lookup import read_registrations
+lazy from ktui.adapters.zookeeper.connection.session import KazooSession
+lazy from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 RESPONSE_TIMEOUT_S: Final = 4.0
 _CONNECT_S: Final = 1.0
@@ -306,10 +304,6 @@ class DiscoveredAccess:
                 lock.release()
 
     async def _open(self, servers: Sequence[SrvrQuery]) -> DialFailure | None:
-        # Imported late, because a run that reaches no server does not need kazoo.
-        from ktui.adapters.zookeeper.cluster_lookup import read_registrations
-        from ktui.adapters.zookeeper.connection.session import KazooSession
-
         addresses = tuple(query.address for query in servers)
         version = parse_version(servers[0].response) if len(servers) == 1 else None
         session = KazooSession(Ensemble(addresses, self.ensemble.chroot), self._config, version=version)

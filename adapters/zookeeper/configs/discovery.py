@@ -1,7 +1,5 @@
 """Finds the ZooKeeper ensemble in a broker's configs, and a server of it that is worth a session."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

@@ -1,7 +1,5 @@
 """The topic configs that a console has last read, in this run or an earlier one."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Collection, Mapping

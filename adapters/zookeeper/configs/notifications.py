@@ -1,7 +1,5 @@
 """Finds the topics whose configs have changed, from the notifications that Kafka writes to `/config/changes`."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Final
 

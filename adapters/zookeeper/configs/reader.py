@@ -1,14 +1,12 @@
 """The one reader of a ZooKeeper-mode cluster's topic configs."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.blocking.guard import has_unanswered_request, unanswered_brokers
 from ktui.adapters.client.connections.blocking.policy import (
@@ -51,10 +49,7 @@ from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.adapters.zookeeper.connection.protocol import ZkSession
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, load_target_zk_config
 from ktui.adapters.zookeeper.decode import BROKER_IDS, CONTROLLER, ControllerNode, parse_controller
-
-if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.source import ZooKeeperSource
-
+lazy from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 _SEARCH_RETRY_S: Final = 15.0
 _REDISCOVERY_S: Final = 15.0

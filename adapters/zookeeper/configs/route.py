@@ -1,7 +1,5 @@
 """Remembers what one route to an ensemble has shown, and decides whether a failure suggests an outage."""
 
-from __future__ import annotations
-
 import time
 from enum import StrEnum
 from math import inf

@@ -1,7 +1,5 @@
 """The files in which runs leave what they have learned about a cluster's ZooKeeper. Losing them is harmless."""
 
-from __future__ import annotations
-
 import hashlib
 import time
 from pathlib import Path

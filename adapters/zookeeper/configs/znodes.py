@@ -1,7 +1,5 @@
 """Reads the overrides in `/config/topics`, which Kafka leaves world-readable even with `zookeeper.set.acl`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Final

@@ -3,8 +3,6 @@
 The session's thread writes this state, and the event loop's thread reads it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 import socket

@@ -1,7 +1,5 @@
 """Buffered socket reads, so that ZooKeeper's many small frames do not each cost system calls."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 from collections.abc import Sequence

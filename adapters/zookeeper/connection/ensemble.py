@@ -1,7 +1,5 @@
 """The addresses and chroot of a ZooKeeper ensemble, in the format of `zookeeper.connect`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.addresses import Address, parse_addresses, split_addresses

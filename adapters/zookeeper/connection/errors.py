@@ -3,8 +3,6 @@
 Source: ZooKeeper's `KeeperException.Code`.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.errors import (

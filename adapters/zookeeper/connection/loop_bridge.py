@@ -1,7 +1,5 @@
 """Passes responses and watch events from a session's threads to the event loop."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections import deque

@@ -1,7 +1,5 @@
 """Checks that a port accepts connections, if possible without its server noticing."""
 
-from __future__ import annotations
-
 import socket
 import struct
 import sys

@@ -1,7 +1,5 @@
 """The interface of a read-only ZooKeeper session."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from enum import StrEnum
 from typing import Protocol

@@ -1,7 +1,5 @@
 """The read operations of a session, built on single requests and raw responses."""
 
-from __future__ import annotations
-
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Sequence

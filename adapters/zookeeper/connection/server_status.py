@@ -1,7 +1,5 @@
 """Reads the role of each ZooKeeper server with `srvr`, the only four-letter command that is enabled by default."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 from typing import Final, NamedTuple

@@ -5,8 +5,6 @@ attempts and to send requests that it has no API for, so its minor version is pi
 ensures that nothing is ever written.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

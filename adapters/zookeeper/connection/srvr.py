@@ -1,7 +1,5 @@
 """Sends `srvr` to one ZooKeeper server."""
 
-from __future__ import annotations
-
 import re
 import socket
 import time

@@ -4,8 +4,6 @@ Source: ZooKeeper's `zookeeper.jute` and `MultiOperationRecord`. multiRead (opco
 exist from version 3.6.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from operator import add
 from struct import Struct

@@ -5,14 +5,12 @@ Both the spelling of Kafka's `--zk-tls-config-file` (`zookeeper.ssl.keystore.loc
 `zookeeper.auth=digest:USER:PASSWORD`. For SASL, see `zk_sasl.py`.
 """
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Callable, Mapping
 from dataclasses import field, replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.authentication.jaas import LoginModule, format_jaas
 from ktui.adapters.client.authentication.key_stores import StoreOptions, StorePurpose, read_store
@@ -31,9 +29,8 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.zookeeper.connection.zk_sasl import INLINE, ZkSasl, parse_zk_sasl, unusable_reason
 from ktui.frozen import frozen
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.client.authentication.server_properties import ServerProperties
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
 
 _TRUE: Final = frozenset({"true"})
 _TRUST_STORE: Final = "zookeeper.ssl.truststore.location"
@@ -115,7 +112,6 @@ def load_target_zk_config(target: ConnectionConfig) -> ZkConfig:
     """Return the settings from `--zk-config`, or else from `--server-config`. Raises ConfigError."""
     if target.zk_config or not target.server_config:
         return load_zk_config(target.zk_config, target.via)
-    from ktui.adapters.client.authentication.server_properties import ServerProperties
 
     server = ServerProperties(target.server_config)
     entries = server.zookeeper_tls()

@@ -5,8 +5,6 @@ of the file named by `java.security.auth.login.config`. That section is `Client`
 `zookeeper.sasl.clientconfig` names another. Source: ZooKeeper's `ZKClientConfig` and `DigestLoginModule`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from importlib.util import find_spec
 from typing import Final

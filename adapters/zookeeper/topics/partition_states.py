@@ -5,8 +5,6 @@ same order, so one regular expression can split a response into columns. If it d
 znodes are decoded one by one. The data version of a state znode is the partition epoch.
 """
 
-from __future__ import annotations
-
 import re
 from array import array
 from collections.abc import Mapping, Sequence

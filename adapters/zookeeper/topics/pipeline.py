@@ -1,7 +1,5 @@
 """Pipelines bulk reads, and returns their responses in request order."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from typing import Final

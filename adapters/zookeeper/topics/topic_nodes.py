@@ -4,8 +4,6 @@ Source: Kafka's `TopicZNode` in `kafka/zk/ZkData.scala`. Version 1 is used up to
 reassignments) up to 2.7, and version 3 adds topic IDs.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache

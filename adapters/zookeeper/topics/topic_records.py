@@ -1,7 +1,5 @@
 """The cached state of each topic, and the bulk requests that read it again. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Turns topic changes into events, in the order in which their znodes were written."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

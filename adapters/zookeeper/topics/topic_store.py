@@ -5,8 +5,6 @@ kept, so an unchanged response needs no decoding. A partition costs no memory be
 table.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field

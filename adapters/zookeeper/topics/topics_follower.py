@@ -4,8 +4,6 @@ A watch reports only paths. The changed znodes below `/brokers/topics` are colle
 bulk, even during a full read.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

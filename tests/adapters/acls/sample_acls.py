@@ -1,7 +1,5 @@
 """Builds ACLs for tests."""
 
-from __future__ import annotations
-
 from ktui.adapters.acls.model import AclEntry, AclPatternType, Permission, ResourceKind
 
 ALICE = "User:alice"

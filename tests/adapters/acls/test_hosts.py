@@ -1,7 +1,5 @@
 """ACL hosts. The expected matches are those of `CidrUtils.isInRange` in Kafka 4.4.0."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.acls.evaluate import AccessDecision, evaluate_access

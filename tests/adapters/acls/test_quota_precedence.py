@@ -1,7 +1,5 @@
 """Quota precedence, in the order of Kafka's `DefaultQuotaCallback`."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import pytest

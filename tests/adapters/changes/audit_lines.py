@@ -1,7 +1,5 @@
 """Reads the audit log."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Fixtures that run changes against a simulated cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """One example of each kind of change, for the guards. A kind without an example fails `test_guard_matrix`."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass, replace
 from pathlib import Path

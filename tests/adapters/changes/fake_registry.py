@@ -1,7 +1,5 @@
 """An in-memory schema registry with one subject. Its changes call the cluster's `on_change`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.schemas.subjects import (

@@ -1,7 +1,5 @@
 """An in-memory Connect worker with one connector. Its changes call the cluster's `on_change`."""
 
-from __future__ import annotations
-
 import json
 
 from ktui.adapters.common.errors import RequestError

@@ -1,7 +1,5 @@
 """A cluster behind port forwards that can be wrong."""
 
-from __future__ import annotations
-
 import asyncio
 
 from ktui.adapters.changes.executor import ChangeExecutor

@@ -1,7 +1,5 @@
 """Fills a simulated topic with keyed records."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from aiokafka.partitioner import murmur2

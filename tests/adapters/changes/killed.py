@@ -3,8 +3,6 @@
 A step is the name of a method. The process dies just before calling it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import os

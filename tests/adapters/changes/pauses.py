@@ -1,7 +1,5 @@
 """Records the pauses between the reads of a wait."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.backoff import Attempts

@@ -1,7 +1,5 @@
 """The states of a simulated cluster that the tests of changes start from."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 from uuid import uuid4
 

@@ -1,7 +1,5 @@
 """Backups, mostly before a deletion: where they go, what they report and which late writes they notice."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -1,7 +1,5 @@
 """Planning a topic queries only as many brokers for cordons as it must."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

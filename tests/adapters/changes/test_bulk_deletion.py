@@ -1,7 +1,5 @@
 """The size limits and the combined outcome of bulk deletions."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 
 import pytest

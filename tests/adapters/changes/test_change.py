@@ -1,7 +1,5 @@
 """The confirmation of a change."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.change import YES, Confirmation

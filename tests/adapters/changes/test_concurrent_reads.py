@@ -1,7 +1,5 @@
 """Tests for concurrent best-effort requests."""
 
-from __future__ import annotations
-
 import asyncio
 
 from ktui.adapters.changes.concurrent_reads import best_effort_each

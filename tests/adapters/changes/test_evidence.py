@@ -1,7 +1,5 @@
 """A change is reported as done only if the server shows the requested state."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 from unittest.mock import AsyncMock, Mock

@@ -1,7 +1,5 @@
 """Plans that are made while the cluster has no active controller."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.change import Change

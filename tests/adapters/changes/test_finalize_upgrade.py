@@ -1,7 +1,5 @@
 """The refusals of `upgrade finalize`. `outcomes/` covers lost responses."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """A deletion with a backup detects a misrouted address without DescribeConfigs on Cluster."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey

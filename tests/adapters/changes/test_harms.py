@@ -1,7 +1,5 @@
 """The executor's handling of harms, on an operation whose harms the test decides."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from dataclasses import replace

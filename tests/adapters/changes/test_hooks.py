@@ -1,7 +1,5 @@
 """What each operation updates once the cluster has accepted its change."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock, call
 
 import pytest

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -238,7 +236,7 @@ async def test_group_permissions_are_read_from_the_coordinator(
 
     listing = AsyncMock(side_effect=groups_of)
     monkeypatch.setattr(directory, "list_groups", listing)
-    monkeypatch.setattr("ktui.adapters.groups.requests.describe_groups.group_operations", operations)
+    monkeypatch.setattr("ktui.adapters.changes.kafka_admin.group_operations", operations)
     monkeypatch.setattr(KafkaClient, "describe_topic", no_topic)
     monkeypatch.setattr(KafkaClient, "avoiding_stale_brokers", lambda _, read: read())
     admin = BrokerAdmin(context.pool)

@@ -1,7 +1,5 @@
 """`produce` and send-back stop before a kept timestamp that retention may delete at once."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -1,7 +1,5 @@
 """How `produce` detects a partitioner, and when it stops because a key may be missed."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable
 from contextlib import suppress
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """Harms in the input of `produce`, each beside the harmless input that looks most like it."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

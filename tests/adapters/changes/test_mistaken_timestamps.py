@@ -1,7 +1,5 @@
 """A time in place of an offset deletes nothing and moves no group to the end."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.change import Change

@@ -1,7 +1,5 @@
 """The offsets that a change uses for a time."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock, Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """What every operation inherits."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock, Mock
 
 import pytest

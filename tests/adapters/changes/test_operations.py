@@ -1,7 +1,5 @@
 """Each operation on success, on refusal by the cluster, and on a lost connection."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass
 from datetime import timedelta, timezone

@@ -1,7 +1,5 @@
 """Optional reads for a plan: a failed read returns UNKNOWN, which is neither true nor false."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable
 from pathlib import Path

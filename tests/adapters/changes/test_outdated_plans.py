@@ -1,7 +1,5 @@
 """Someone else acts while a plan waits for its confirmation."""
 
-from __future__ import annotations
-
 import time
 from contextlib import nullcontext
 from dataclasses import replace

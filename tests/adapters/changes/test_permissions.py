@@ -1,7 +1,5 @@
 """The permission check of a change to many topics."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.acls.model import ResourceKind

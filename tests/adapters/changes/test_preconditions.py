@@ -1,7 +1,5 @@
 """Every precondition of every operation, on an old and a new release. Someone acts while the plan is on screen."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """A request that the mutation quota throttles is checked again and resent, and a validation spares that quota."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import nullcontext
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The registry of operations, and what each of them declares."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.acls.model import ResourceKind

@@ -1,7 +1,5 @@
 """The checks before a harmless change overlap, because each sequential request is slow on a distant cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

@@ -1,7 +1,5 @@
 """What plans say about the effects of a change on offline, degraded and moving partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from unittest.mock import AsyncMock

@@ -1,7 +1,5 @@
 """The reason that `group reset --skip-record` gives when it finds no record to skip."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.groups import partition_reads

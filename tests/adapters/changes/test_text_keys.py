@@ -1,7 +1,5 @@
 """`produce` stops before it writes a number as text to a topic of binary keys."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor

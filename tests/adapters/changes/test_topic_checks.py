@@ -1,7 +1,5 @@
 """The final check before a change by topic name, when brokers have inconsistent metadata."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

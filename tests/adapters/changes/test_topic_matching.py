@@ -1,7 +1,5 @@
 """Changes to the topics that match a pattern: the selection, the batches and the checks between them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """After `kill -9`, the next plan for any of the same resources reports the attempt from the audit log."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta

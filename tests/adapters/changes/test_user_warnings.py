@@ -1,7 +1,5 @@
 """What plans say about a topic's owner and users. `tests/integration/test_topic_users.py` has the real programs."""
 
-from __future__ import annotations
-
 import struct
 import time
 from collections import defaultdict

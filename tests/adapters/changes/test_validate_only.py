@@ -1,7 +1,5 @@
 """No validate-only request reaches a KRaft controller that would apply it."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

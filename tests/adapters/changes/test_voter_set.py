@@ -1,7 +1,5 @@
 """The fault tolerance of a quorum, and the voters that count as live."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest.mock import AsyncMock, Mock
 

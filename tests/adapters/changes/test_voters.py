@@ -1,7 +1,5 @@
 """The plans and refusals of `quorum add` and `quorum remove`. `outcomes/` covers lost responses."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

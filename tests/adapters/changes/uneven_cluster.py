@@ -1,7 +1,5 @@
 """A simulated cluster whose fourth broker is empty, with an executor that can balance it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths

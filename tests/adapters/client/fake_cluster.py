@@ -1,7 +1,5 @@
 """A pool of links to three fake brokers, for tests of routing."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field

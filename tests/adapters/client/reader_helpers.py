@@ -1,7 +1,5 @@
 """Builds readers over a fake cluster."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.reader import PartitionReader
 from tests.support.clusters.simulated.presets import TwoBrokerCluster
 

@@ -1,7 +1,5 @@
 """The client routes requests, follows leaders, coordinators and the controller, and resends only what is safe."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from typing import Any

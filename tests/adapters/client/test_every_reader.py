@@ -3,8 +3,6 @@
 A new reader needs a function in `READERS`. The tests run on virtual time, so throttles and timeouts cost nothing.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import struct

@@ -1,7 +1,5 @@
 """The producer and the buffered writer under the faults that real brokers do not produce on demand."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import struct

@@ -1,7 +1,5 @@
 """`PartitionReader` and `RecordStream`, beyond the faults that `test_every_reader.py` covers."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey

@@ -1,7 +1,5 @@
 """Builds small clusters for tests of the model."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.cluster.events import SourceName, Stamp, TopicState

@@ -1,7 +1,5 @@
 """Generates random event histories, and makes snapshots comparable."""
 
-from __future__ import annotations
-
 import dataclasses
 import random
 from collections.abc import Iterator

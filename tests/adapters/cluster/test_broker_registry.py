@@ -1,7 +1,5 @@
 """The time at which a broker entered its current state."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.cluster.broker_registry import BrokerRegistry

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.cluster.cluster_mode import ClusterModeTracker
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, Migration, Mode

@@ -1,7 +1,5 @@
 """Config values are compared by their meaning."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.config_comparison import normalize_config_value

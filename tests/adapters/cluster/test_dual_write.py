@@ -1,7 +1,5 @@
 """A dead KRaft controller in dual-write mode, and the faults that resemble it."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """The kind of a failure decides how it is treated. Its text does so only in recordings that have no kinds."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.cluster.model import ReadFailure, broker_location
 from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep, FailureKind

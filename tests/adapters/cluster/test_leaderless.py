@@ -1,7 +1,5 @@
 """The search for a replica that an unclean election could choose."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import Mock
 

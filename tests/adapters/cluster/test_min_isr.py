@@ -1,7 +1,5 @@
 """min.insync.replicas above the number of replicas: refused before Kafka 3.7, lowered by brokers since then."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.events import (

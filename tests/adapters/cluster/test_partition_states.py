@@ -1,7 +1,5 @@
 """The reported state of partitions and topics, and which totals are known."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

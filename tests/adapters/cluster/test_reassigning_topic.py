@@ -1,7 +1,5 @@
 """The replication factor and health of a topic whose partitions list both old and new replicas."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

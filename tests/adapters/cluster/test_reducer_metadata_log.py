@@ -1,7 +1,5 @@
 """The metadata log alongside polling: which source takes precedence."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Interned replica set numbers, individually and as columns."""
 
-from __future__ import annotations
-
 import random
 import struct
 import sys

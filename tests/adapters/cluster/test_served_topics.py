@@ -1,7 +1,5 @@
 """A down broker leads no partition and has no in-sync replica, whatever the last metadata says."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import Mock
 

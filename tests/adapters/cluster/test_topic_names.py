@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.topic_names import is_internal_name, topic_collision_error, topic_name_error

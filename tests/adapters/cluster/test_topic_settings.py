@@ -1,7 +1,5 @@
 """`TopicSettings` alone decides whether a topic is compacted or tiered."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The backoff formula, attempts within a time limit, and the reconnect backoff of an address."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from unittest.mock import patch

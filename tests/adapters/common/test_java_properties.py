@@ -1,7 +1,5 @@
 """The syntax of java.util.Properties, and files that are not properties."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """The limit on open files is raised, and running into it is not blamed on a server."""
 
-from __future__ import annotations
-
 import errno
 import resource
 

@@ -1,7 +1,5 @@
 """Invisible characters in passwords are reported, and ordinary passwords are not."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.password_hints import describe_stray_whitespace

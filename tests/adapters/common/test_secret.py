@@ -1,7 +1,5 @@
 """Secrets are not leaked by accident."""
 
-from __future__ import annotations
-
 import pickle
 import traceback
 

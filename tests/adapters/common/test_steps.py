@@ -1,7 +1,5 @@
 """Work done in steps gives the same result as work done at once."""
 
-from __future__ import annotations
-
 import random
 from operator import itemgetter
 

@@ -1,7 +1,5 @@
 """Text files as editors and systems save them: the same text, or a message that names the cause."""
 
-from __future__ import annotations
-
 import codecs
 import io
 import os

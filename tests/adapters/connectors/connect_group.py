@@ -1,7 +1,5 @@
 """Builds the group of a Connect cluster's workers, as its coordinator describes it."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping
 

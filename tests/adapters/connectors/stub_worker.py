@@ -1,7 +1,5 @@
 """A minimal Connect worker, for states that a real worker cannot be put into on demand."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import ssl

@@ -1,7 +1,5 @@
 """Several Connect clusters, one of which misbehaves."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from pathlib import Path

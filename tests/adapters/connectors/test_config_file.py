@@ -1,7 +1,5 @@
 """Connector config files, in the formats that Connect workers accept."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

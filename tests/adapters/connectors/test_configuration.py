@@ -1,7 +1,5 @@
 """Masking a connector config for display, and restoring its secrets before sending."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

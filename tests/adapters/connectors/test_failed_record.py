@@ -1,7 +1,5 @@
 """Finding the record on which a sink failed in its stack trace."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.connectors.failed_record import location_from_trace

@@ -1,7 +1,5 @@
 """Detecting departed Connect workers from their group membership."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 from ktui.adapters.client.connections.codec import ApiKey

@@ -1,7 +1,5 @@
 """Polling connectors from an unreliable worker."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

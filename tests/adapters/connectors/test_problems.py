@@ -1,7 +1,5 @@
 """Connector problems, derived from the status that workers report."""
 
-from __future__ import annotations
-
 from math import inf
 
 import pytest

@@ -1,7 +1,5 @@
 """Secrets in a connector config are masked, and nothing else is."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.connectors.secrets import has_masked_credentials, mask_config, mask_credentials

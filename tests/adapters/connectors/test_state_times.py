@@ -1,7 +1,5 @@
 """The time at which each connector and task entered its state."""
 
-from __future__ import annotations
-
 from ktui.adapters.connectors.model import Connector, ConnectorTask
 from ktui.adapters.connectors.state_times import StateTimes
 

@@ -1,7 +1,5 @@
 """A connector's stack trace does not quote the records of a masked topic."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.masking import MaskRule

@@ -1,7 +1,5 @@
 """The Connect worker client, against responses from workers in every state."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import socket

@@ -1,7 +1,5 @@
 """A journal in the format of an earlier release."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 FORMAT_1 = Path(__file__).with_name("journal-format-1.jsonl")

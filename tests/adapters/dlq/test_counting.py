@@ -1,7 +1,5 @@
 """Incremental counting of dead-letter records by cause."""
 
-from __future__ import annotations
-
 import tracemalloc
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Parsing the dead-letter headers of each framework."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """The send-back journal records each target, and still reads format 1."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The masks of a dead-letter record's source topic apply wherever the record is shown."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64encode, encodebytes, urlsafe_b64encode
 from datetime import UTC

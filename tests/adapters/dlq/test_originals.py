@@ -1,7 +1,5 @@
 """Why the original of a dead-letter record may be unavailable."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey

@@ -1,7 +1,5 @@
 """Before Kafka 2.8, no topic ID shows that a target was recreated."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

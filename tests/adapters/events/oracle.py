@@ -1,7 +1,5 @@
 """A slow reference that compares partitions one by one, and a cluster that changes at random."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from random import Random

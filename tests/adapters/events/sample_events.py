@@ -1,7 +1,5 @@
 """Builds timeline events."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.cluster.events import (

@@ -1,7 +1,5 @@
 """A small scripted cluster, whose events pass through the reducer into a timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 

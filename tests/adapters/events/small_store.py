@@ -1,7 +1,5 @@
 """Limits the incident store's memory in tests."""
 
-from __future__ import annotations
-
 from ktui.adapters.events.timeline import Timeline
 from ktui.adapters.live.reducer import TimelineReducer
 from tests.adapters.events.scripted_cluster import ScriptedCluster

@@ -1,7 +1,5 @@
 """Broker events that polling derives from successive broker lists."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.cluster.events import SourceName

@@ -1,7 +1,5 @@
 """Connector failures and recoveries in the timeline."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.connectors.model import ConnectorTask

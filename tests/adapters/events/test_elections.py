@@ -1,7 +1,5 @@
 """Which elections count as unclean, and how long they stay a problem."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import inf
 

@@ -1,7 +1,5 @@
 """How unresolved event groups end, and the effect of clock steps and replaced clusters."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

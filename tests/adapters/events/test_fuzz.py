@@ -1,7 +1,5 @@
 """The timeline's bulk diff against a simple reference, on randomly changing clusters."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

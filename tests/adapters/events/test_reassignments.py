@@ -1,7 +1,5 @@
 """How reassignments end, from each source and in each order of the polls."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import product
 

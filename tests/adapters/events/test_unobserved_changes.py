@@ -1,7 +1,5 @@
 """What ktui concludes about changes that it could not watch."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.events import ClusterIdentified, ControllerChanged, Gap, SourceState

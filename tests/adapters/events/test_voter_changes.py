@@ -1,7 +1,5 @@
 """The events for voters that join or leave the quorum."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.cluster.events import QuorumObserved

@@ -1,7 +1,5 @@
 """Feeds connector states into a timeline."""
 
-from __future__ import annotations
-
 from ktui.adapters.connectors.model import Connector, ConnectorTask
 from ktui.tui.text.events import summarize_event_group
 from tests.adapters.events.scripted_cluster import ScriptedCluster, topic

@@ -1,7 +1,5 @@
 """Stub coordinators of any number of groups, each with offsets on one topic. They count their requests."""
 
-from __future__ import annotations
-
 import struct
 from collections import Counter
 from collections.abc import Mapping

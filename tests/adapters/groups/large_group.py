@@ -1,7 +1,5 @@
 """A group with any number of members and partitions, on fake brokers that respond immediately."""
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Runs the group poller in tests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

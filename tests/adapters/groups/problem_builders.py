@@ -1,7 +1,5 @@
 """Builds group snapshots and finds their problems."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.cluster.model import ClusterSnapshot

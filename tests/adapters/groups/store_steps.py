@@ -1,7 +1,5 @@
 """Runs the incremental methods of a `GroupStore` to their end, for tests without an event loop."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A group's history outlives the caches, and time in one state is not charged to another."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """What the poller's time lags cost a broker."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

@@ -1,7 +1,5 @@
 """A group whose partition of `__consumer_offsets` is offline is unknown, not deleted."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from dataclasses import replace
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """A group is absent, and a listing is complete, only if a coordinator has shown that it holds the partition."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """Work on a large group never blocks the event loop for long."""
 
-from __future__ import annotations
-
 import struct
 
 import pytest

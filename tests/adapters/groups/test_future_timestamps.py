@@ -1,7 +1,5 @@
 """Unread records with timestamps in the future are at least as old as they were seen waiting."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.groups.model import LagStatus

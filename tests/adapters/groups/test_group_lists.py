@@ -1,7 +1,5 @@
 """Merging the group lists of all brokers in the store."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

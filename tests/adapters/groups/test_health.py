@@ -1,7 +1,5 @@
 """The health of a group over time, regardless of when it is polled."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.groups.model import LagStatus

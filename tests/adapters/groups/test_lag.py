@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.groups.lag import Sample, Samples, count_lost_records, evaluate_status, trend

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.groups.log_offsets import offsets_in_partitions
 from ktui.adapters.groups.model import PartitionOffset
 

@@ -1,7 +1,5 @@
 """A consumer that commits the offset of its last record, against one that is stuck on that record."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

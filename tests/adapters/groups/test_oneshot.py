@@ -1,7 +1,5 @@
 """Commands read groups once, and wait for a coordinator that is loading."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from contextlib import nullcontext

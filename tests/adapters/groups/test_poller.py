@@ -1,7 +1,5 @@
 """Polling of stub coordinators: which requests go where, and the effect of a hung coordinator."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

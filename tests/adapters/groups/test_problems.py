@@ -1,7 +1,5 @@
 """Group problems, detected from synthetic snapshots."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -87,7 +85,7 @@ def test_stuck_group_is_blamed_on_a_broker_outage_only_if_the_outage_began_first
 def test_stuck_group_is_not_blamed_on_a_broker_outage_that_blocks_no_partition() -> None:
     """The broker may be down for days, and would hide every group that gets stuck meanwhile."""
     seen = ProblemDetector().check(cluster(NOW - 610, isr=(1, 2)), view(detail("reports", part())), now=NOW)
-    assert [problem.key for problem in seen.counted_problems] == ["group-stuck:reports", "broker-missing:3"]
+    assert [problem.key for problem in seen.counted_problems] == ["broker-missing:3", "group-stuck:reports"]
 
 
 def test_failed_sink_task_is_listed_as_a_possible_cause_of_its_stuck_consumer_group() -> None:

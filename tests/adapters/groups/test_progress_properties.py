@@ -1,7 +1,5 @@
 """Whatever its members do, a group's problem follows its offsets. The schedules are generated."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from itertools import accumulate
 from math import inf

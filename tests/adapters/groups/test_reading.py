@@ -1,7 +1,5 @@
 """Topics that brokers omit for lack of Describe are unknown, not absent."""
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from collections.abc import Mapping, Set

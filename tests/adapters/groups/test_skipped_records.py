@@ -1,7 +1,5 @@
 """A consumer that skips deleted records has lost them, even if its offset is never seen below the log start."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Alerts and `group why` differ only by their policy, and the diagnosis is never the slower one."""
 
-from __future__ import annotations
-
 from itertools import accumulate
 from random import Random
 

@@ -1,7 +1,5 @@
 """Which groups without members are standbys, and what it costs to find out."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from math import inf

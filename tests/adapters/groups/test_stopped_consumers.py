@@ -1,7 +1,5 @@
 """Consumers that crashed are an outage; a group that was abandoned long ago is not."""
 
-from __future__ import annotations
-
 import time
 from array import array
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The traffic of polling groups that are not on screen."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Partitions without a committed offset make a group's totals lower bounds, and can be stuck only if assigned."""
 
-from __future__ import annotations
-
 import random
 import time
 

@@ -1,7 +1,5 @@
 """A group that the console monitors in the background, on a clock that the test advances."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The follower and the source of the metadata log, on an in-memory quorum."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

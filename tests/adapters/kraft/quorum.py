@@ -1,7 +1,5 @@
 """An in-memory controller quorum, which serves Fetch and FetchSnapshot with kio's encoders."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Builds metadata log records."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.adapters.kraft.reference_log import Record

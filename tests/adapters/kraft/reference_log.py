@@ -3,8 +3,6 @@
 It shares no code with ktui. The schemas are from Apache Kafka's `metadata/src/main/resources/common/metadata/*.json`.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A slow reference for the metadata image, which replays records one at a time into plain rows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 

@@ -1,7 +1,5 @@
 """Builds a small metadata log."""
 
-from __future__ import annotations
-
 from tests.adapters.kraft.quorum import Quorum
 from tests.adapters.kraft.record_builders import partition, topic
 from tests.adapters.kraft.reference_log import batch_of

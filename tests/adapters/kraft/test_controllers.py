@@ -1,7 +1,5 @@
 """Discovery of controller addresses while some controllers hang."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

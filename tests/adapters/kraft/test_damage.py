@@ -1,7 +1,5 @@
 """A damaged segment or snapshot, on disk or live, gives either the whole state or a report of the damage."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The log follower on an in-memory quorum: each transition of the log, and its events."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The events that the metadata image emits for each record type."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Changes give the same tables and downstream state whether batched or applied one by one."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import replace

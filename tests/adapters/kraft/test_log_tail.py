@@ -1,7 +1,5 @@
 """The log tail releases only committed batches, and drops those that a new leader lacks."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.kraft.decoding.batches import CorruptLogBatchError

@@ -1,7 +1,5 @@
 """The metadata log over a link that cannot keep up with it, on the simulated clock."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from typing import Any

@@ -1,7 +1,5 @@
 """The metadata log source: its faults, and the fallback to polling brokers."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from dataclasses import replace

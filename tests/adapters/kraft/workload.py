@@ -1,7 +1,5 @@
 """Generates random but valid cluster histories as metadata records."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Simulated brokers that can fail, with a console that watches them."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import time

@@ -1,7 +1,5 @@
 """Simulated brokers behind a proxy."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

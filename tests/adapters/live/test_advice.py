@@ -1,7 +1,5 @@
 """What to try when a connection fails."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code

@@ -1,7 +1,5 @@
 """The advice for each way in which a connection fails, starting from the library's exception."""
 
-from __future__ import annotations
-
 import errno
 import socket
 import ssl

@@ -1,7 +1,5 @@
 """Behind a proxy, a dead node closes connections or loses its name. Only its responses show that it is alive."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """A proxy that terminates TLS for a dead broker looks like a broker that rejects the client certificate."""
 
-from __future__ import annotations
-
 import asyncio
 from itertools import cycle
 from typing import Any

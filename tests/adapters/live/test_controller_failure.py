@@ -1,7 +1,5 @@
 """The kind of the reason why the controller is unknown."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.events import ControllerChanged, SourceName, Stamp

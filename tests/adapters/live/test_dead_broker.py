@@ -1,7 +1,5 @@
 """A dead broker is flagged within two seconds among any number of brokers, and its outage keeps one start time."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from itertools import pairwise

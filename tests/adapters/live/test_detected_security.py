@@ -1,7 +1,5 @@
 """Detection of the security protocol and the kind of an address."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.authentication.security import TlsSettings

@@ -1,7 +1,5 @@
 """The warning for a ZooKeeper ensemble that works, but has lost voters."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock, Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """The feed's thread, without a cluster behind it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from queue import Queue
 

@@ -1,7 +1,5 @@
 """The requests of an idle console, as simulated brokers see them."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

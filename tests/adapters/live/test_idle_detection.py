@@ -1,7 +1,5 @@
 """A console that has been idle for five minutes shows a fault within a second of one that is in use."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """An outage of a large cluster is counted in full."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp

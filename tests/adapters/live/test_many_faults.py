@@ -1,7 +1,5 @@
 """Memory stays bounded while brokers fail and recover all night."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.events import timeline

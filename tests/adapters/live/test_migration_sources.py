@@ -1,7 +1,5 @@
 """Which source decides in each phase of a migration to KRaft."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock

@@ -1,7 +1,5 @@
 """The snapshot of a one-shot command is complete before it is shown."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """A refresh reaches every poller of a live cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time

@@ -1,7 +1,5 @@
 """A console polls less for what is neither visible nor changing, and notices a failed broker just as soon."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """The snapshots of one-shot commands are those of the console."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import replace

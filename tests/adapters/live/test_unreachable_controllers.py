@@ -1,7 +1,5 @@
 """Controllers that ktui cannot query are neither up nor down, unless there is other evidence."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Commands, the console's feed and `doctor` on addresses that lead to two clusters."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator

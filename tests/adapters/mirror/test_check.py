@@ -1,7 +1,5 @@
 """Whether `mirror status` finds a flow running, if MirrorMaker's clock is wrong."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

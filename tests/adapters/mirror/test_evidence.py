@@ -1,7 +1,5 @@
 """What a check reports if MirrorMaker's task states cannot be read."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 

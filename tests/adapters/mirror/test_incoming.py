@@ -1,7 +1,5 @@
 """The state of a MirrorMaker flow, derived from its heartbeats."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 

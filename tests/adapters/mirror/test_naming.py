@@ -1,7 +1,5 @@
 """The names of a flow's copies and internal topics."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.mirror_topics import flow_topics

@@ -1,7 +1,5 @@
 """Lag, losses and the failover forecast of one partition, with the offsets that a real MirrorMaker produced."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Whether a copy reaches back to a group, if compaction has left only the last offset sync."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

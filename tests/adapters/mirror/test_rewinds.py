@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 from ktui.adapters.cluster.mirror_topics import MirrorLog, MirrorTopic

@@ -1,7 +1,5 @@
 """An exhaustive search for the best placement of a small layout. It shares no code with the planner."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import combinations
 from math import ceil, comb, inf, prod

@@ -1,7 +1,5 @@
 """Builds layouts for the planner's tests, and applies plans to them."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import replace

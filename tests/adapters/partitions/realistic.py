@@ -1,7 +1,5 @@
 """Builds seeded clusters like those in production: long-tailed topics, racks, JBOD and new brokers."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

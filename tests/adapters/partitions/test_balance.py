@@ -1,7 +1,5 @@
 """Balancing: cases with a proven best answer, the goals, and everything that restricts a plan."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from dataclasses import replace

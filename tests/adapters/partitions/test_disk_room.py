@@ -1,7 +1,5 @@
 """The free space in a broker's log directories."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import LogDirUsage
 from ktui.adapters.partitions.disk_room import DiskRoom
 from tests.adapters.partitions.layouts import disk

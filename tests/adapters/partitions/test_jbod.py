@@ -1,7 +1,5 @@
 """The capacity of brokers with several log directories."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.partitions.balance import plan_balance

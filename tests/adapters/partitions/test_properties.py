@@ -1,7 +1,5 @@
 """The properties of every plan, on seeded random layouts, and the planner against an exhaustive search."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

@@ -1,7 +1,5 @@
 """Draining a broker and changing the replication factor."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import partial
 

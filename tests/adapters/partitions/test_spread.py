@@ -1,7 +1,5 @@
 """Topic spread, leaders and racks in every kind of plan, on seeded realistic clusters and in known cases."""
 
-from __future__ import annotations
-
 from collections import Counter
 from math import ceil
 from random import Random

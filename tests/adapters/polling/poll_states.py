@@ -1,7 +1,5 @@
 """Builds a poll state without connections, which records its events."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import cast

@@ -1,7 +1,5 @@
 """A cluster whose bootstrap address responds while no advertised address does is not reachable, on every surface."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The broker poll over real connections to stubs whose authentication is slow or hangs."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Brokers that respond to ktui, but that the quorum leader does not hear from."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Topic defaults of brokers are polled until one responds, and rarely after that."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The slowest request is sent before the modules that parse its response are imported."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

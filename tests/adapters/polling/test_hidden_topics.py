@@ -1,7 +1,5 @@
 """Kafka omits topics that a principal may not describe. They are neither deleted nor absent."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Which inactive brokers count as hung, from the outcome of ktui's attempts to connect."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Sequence
 

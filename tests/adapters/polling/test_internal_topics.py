@@ -1,7 +1,5 @@
 """Internal topics that need more replicas than there are brokers."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The last write time of topics, as their leaders report it."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey

@@ -1,7 +1,5 @@
 """A broker is reported as silent only after two failed requests, and only for real silence."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

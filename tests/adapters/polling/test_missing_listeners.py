@@ -1,7 +1,5 @@
 """Broker 3 is absent from the list of brokers, either because it lacks ktui's listener or because it is down."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 from unittest.mock import AsyncMock

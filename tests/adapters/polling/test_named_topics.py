@@ -1,7 +1,5 @@
 """Reading only the topics that a command names."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import asyncio
 
 from ktui.adapters.client.connections.config import ConnectionConfig

@@ -1,7 +1,5 @@
 """Brokers that advertise one address, by mistake or behind a gateway."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock
 
 import pytest

@@ -1,7 +1,5 @@
 """Which brokers are named as stale, on a ZooKeeper-mode cluster whose controller is broker 2."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import chain, repeat

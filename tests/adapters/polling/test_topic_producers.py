@@ -1,7 +1,5 @@
 """The producers of a topic, combined from the responses of leaders and coordinators."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """When the topics poller passes topic names to other pollers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 

@@ -1,7 +1,5 @@
 """Nothing that was in flight during a switch from a stale broker counts as current."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

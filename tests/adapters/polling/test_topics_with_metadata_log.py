@@ -1,7 +1,5 @@
 """Topic polling while the metadata log alternates between live and stale."""
 
-from __future__ import annotations
-
 from typing import cast
 
 import pytest

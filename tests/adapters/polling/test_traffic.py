@@ -1,7 +1,5 @@
 """The user's traffic limit, checked against a broker that counts every byte."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 import time

@@ -1,7 +1,5 @@
 """A broker's evidence about a ZooKeeper that ktui cannot reach."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from unittest.mock import AsyncMock, Mock

@@ -1,7 +1,5 @@
 """Configured thresholds and ignore patterns filter the shared problem list."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig

@@ -1,7 +1,5 @@
 """The problem list: causes, start times and ordering."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.problems.model import (

@@ -1,7 +1,5 @@
 """Seeded records per second, for traffic that never changes its character."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import accumulate
 from math import ceil, exp

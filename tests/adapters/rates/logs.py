@@ -1,7 +1,5 @@
 """A scripted cluster whose logs have sizes, which each broker reports every 30 s at its own time."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from ktui.adapters.rates.keys import RateKey

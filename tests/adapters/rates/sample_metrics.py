@@ -1,7 +1,5 @@
 """Sample output of a metrics exporter."""
 
-from __future__ import annotations
-
 STRIMZI = """\
 # HELP kafka_server_brokertopicmetrics_bytesin_total Attribute exposed for management
 # TYPE kafka_server_brokertopicmetrics_bytesin_total counter

@@ -1,7 +1,5 @@
 """Feeds a rates store with scripted samples, at one tick per second."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The ranking of the busiest topics."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.rates.busiest import RECENT_S, busiest_topics

@@ -1,7 +1,5 @@
 """Byte rates under changing record sizes, deletions, new leaders and missing readings."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

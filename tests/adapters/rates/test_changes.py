@@ -1,7 +1,5 @@
 """The marks of traffic changes, against the changes that seeded traffic was given."""
 
-from __future__ import annotations
-
 from itertools import groupby
 from random import Random
 

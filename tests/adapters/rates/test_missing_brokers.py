@@ -1,7 +1,5 @@
 """The cluster's rate while brokers are missing."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.rates.keys import CLUSTER

@@ -1,7 +1,5 @@
 """The history that a snapshot of rates returns."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """The rates of a topic, its partition, its broker and the cluster, against the true rate of seeded arrivals."""
 
-from __future__ import annotations
-
 from bisect import bisect
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Rates for sequences of samples: gaps, restarts and backfills, without spikes."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.rates.keys import CLUSTER

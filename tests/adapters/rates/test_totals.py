@@ -1,7 +1,5 @@
 """Totals that are the sum of their topics, and that late samples complete."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

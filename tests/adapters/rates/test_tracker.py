@@ -1,7 +1,5 @@
 """Rates from scripted samples never go negative or spike, whatever happens to the log."""
 
-from __future__ import annotations
-
 from math import inf, isnan
 
 from ktui.adapters.rates.tracker import NEVER, TopicRateTracker

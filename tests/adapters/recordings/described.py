@@ -1,7 +1,5 @@
 """Summarizes a replay's state in a form that does not depend on the version of ktui."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Decompress a recording without decoding it, to see everything that it holds."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Builds a rates snapshot with every field set."""
 
-from __future__ import annotations
-
 from array import array
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Generates sample values from the type hints of events: one with all fields set, and one with defaults."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Collection, Mapping, Sequence
 from enum import Enum

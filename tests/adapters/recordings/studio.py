@@ -1,7 +1,5 @@
 """Feeds a recorder with scripted data, and keeps the live states for comparison."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The bundled demo recording shows incidents and their recovery."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Recordings of the first release still open, and show what they showed then."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Failures that were recorded without a kind get one from their message."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.events import ControllerChanged, SourceName, SourceState, Stamp

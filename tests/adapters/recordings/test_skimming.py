@@ -1,7 +1,5 @@
 """A seek skims earlier frames and reaches the same state as a full replay."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from queue import SimpleQueue
 from typing import Any

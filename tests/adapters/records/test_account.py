@@ -1,7 +1,5 @@
 """Every output of a tail reports each reason why records may be missing."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable, Sequence

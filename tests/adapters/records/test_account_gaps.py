@@ -1,7 +1,5 @@
 """The gaps that follow from a tail's positions and from the way it ended."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

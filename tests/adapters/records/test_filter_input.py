@@ -1,7 +1,5 @@
 """Filters in the syntax of other tools, or copied from a record, are parsed or rejected with a reason."""
 
-from __future__ import annotations
-
 import json
 import random
 from datetime import timedelta, timezone

@@ -1,7 +1,5 @@
 """Records keep every field on their way through columns, and leave the garbage collector nothing to scan."""
 
-from __future__ import annotations
-
 import gc
 import random
 

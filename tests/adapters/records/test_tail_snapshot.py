@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.tail_snapshot import RecordWindow
 

@@ -1,7 +1,5 @@
 """Builds sandbox states and reads their properties files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from ktui.adapters.sandbox.layout import new_state, ports_needed

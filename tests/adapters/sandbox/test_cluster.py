@@ -1,7 +1,5 @@
 """A sandbox leaves foreign files and directories alone. No server is started."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Sandboxes whose nodes have both the broker and the controller role. No server is started."""
 
-from __future__ import annotations
-
 import json
 import os
 from dataclasses import replace

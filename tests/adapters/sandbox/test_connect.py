@@ -1,7 +1,5 @@
 """A Connect worker in a sandbox. No server is started."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """The commands that start servers, and the class archives that speed them up."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The servers' configuration files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

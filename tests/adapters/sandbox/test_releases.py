@@ -1,7 +1,5 @@
 """Which Kafka versions a sandbox takes, and what it does differently for the old ones."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The state file, and the status derived from it."""
 
-from __future__ import annotations
-
 import json
 import os
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Sandbox traffic continues through broker failures."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections import Counter

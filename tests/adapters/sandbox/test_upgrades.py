@@ -1,7 +1,5 @@
 """The state and configs of a sandbox that is migrated or upgraded. No server is started."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A stateful schema registry that imitates different releases, according to their source code."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

@@ -1,7 +1,5 @@
 """Which part of a schema is incompatible, for each generation of registry."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

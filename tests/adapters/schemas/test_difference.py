@@ -1,7 +1,5 @@
 """The fields of each kind of schema, and what differs between two."""
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64encode

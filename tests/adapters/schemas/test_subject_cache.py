@@ -1,7 +1,5 @@
 """Which requests the subject cache sends, and what it keeps while the registry is down."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Coordinators that fail, move or lag never make a transaction look like a hanging one."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field

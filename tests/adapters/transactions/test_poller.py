@@ -1,7 +1,5 @@
 """The cluster-wide scan: its request budget, its suspects, and the problems and alerts that follow from it."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

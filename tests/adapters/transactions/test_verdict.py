@@ -1,7 +1,5 @@
 """A transaction is hanging only when all the evidence for that is present."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Builders of nodes and facts for the upgrade rules."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Releases, feature levels, and which steps can be undone."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.errors import ConfigError

@@ -1,7 +1,5 @@
 """Request versions in Prometheus and Jolokia responses."""
 
-from __future__ import annotations
-
 import json
 
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint

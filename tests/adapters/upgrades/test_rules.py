@@ -1,7 +1,5 @@
 """The route and the rules, judged on made-up facts."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """A real Watcher that receives scripted cluster states on the test's clock, and opens no connections."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import AsyncIterator, Sequence

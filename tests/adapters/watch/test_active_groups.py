@@ -1,7 +1,5 @@
 """Which groups had members survives a restart of the watcher."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A new process does not retry rejected credentials. The brokers are stubs that count attempts."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

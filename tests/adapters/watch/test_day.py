@@ -1,7 +1,5 @@
 """The watcher's health history of the last day, and its state directory."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`group why` names a cause by the time that the watcher lists a group as stuck, and none for a healthy group."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

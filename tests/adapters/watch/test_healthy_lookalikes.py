@@ -1,7 +1,5 @@
 """Healthy groups whose offsets resemble a stall raise no problem."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from math import inf

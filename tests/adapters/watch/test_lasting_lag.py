@@ -1,7 +1,5 @@
 """A group's alert outlasts a brief improvement."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The watcher alerts in time for recorded incidents of real consumers, and never for the healthy ones."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

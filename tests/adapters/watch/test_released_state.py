@@ -1,7 +1,5 @@
 """The state directory that release 0.4.0 wrote, with one delivered alert for a group without consumers."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

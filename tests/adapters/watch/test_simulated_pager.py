@@ -1,7 +1,5 @@
 """The watcher alerts once for each simulated incident, and never for routine work."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

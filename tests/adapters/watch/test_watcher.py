@@ -1,7 +1,5 @@
 """The alerts of a whole watcher: downgrades, `ignore`, limits, receivers and the saved state."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Encodes ZooKeeper responses by hand."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """A minimal read-only ZooKeeper server on loopback, with injectable faults."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import struct

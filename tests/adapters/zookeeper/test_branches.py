@@ -1,7 +1,5 @@
 """Config, ACL and feature events from the ZooKeeper source, with and without tree watches."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """A cancellation that coincides with ZooKeeper's response still ends the read. Otherwise, ktui cannot exit."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest.mock import AsyncMock, MagicMock
 

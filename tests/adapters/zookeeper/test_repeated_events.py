@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import asyncio
 
 from ktui.adapters.cluster.events import ClusterEvent, TopicsReplaced

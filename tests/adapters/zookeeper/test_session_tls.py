@@ -1,7 +1,5 @@
 """TLS between a session and a small ZooKeeper: trust, names, client certificates, and ports of the wrong kind."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncIterator

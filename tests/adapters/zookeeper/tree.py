@@ -1,7 +1,5 @@
 """An in-memory znode tree and a session that reads it, so that the source can run without ZooKeeper."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Runs a source on a tree, and records its events."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 

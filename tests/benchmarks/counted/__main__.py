@@ -1,7 +1,5 @@
 """Compare the counted costs of the working tree with those of the last release."""
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """The simulated KRaft cluster at any size, with traffic, consumer groups and a broker that can fail."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping, Sequence
 from typing import Any, Final

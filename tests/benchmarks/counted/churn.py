@@ -1,7 +1,5 @@
 """A cluster whose topics and groups come and go, and a user who keeps changing screens."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from tests.benchmarks.counted.brokers import PARTITIONS, BusyCluster, topic_name

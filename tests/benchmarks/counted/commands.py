@@ -1,7 +1,5 @@
 """The scenarios that run one-shot commands."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

@@ -1,7 +1,5 @@
 """Decides how much a scenario may cost, as a multiple of its cost in the last release."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Iterator, Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The contents of the simulated partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cache

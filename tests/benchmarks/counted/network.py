@@ -1,7 +1,5 @@
 """Carries requests and responses between the measured process and the brokers, with latency on virtual time."""
 
-from __future__ import annotations
-
 import socket
 from collections import deque
 from contextlib import chdir, suppress

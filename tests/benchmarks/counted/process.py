@@ -1,7 +1,5 @@
 """Drives one version of ktui in its own process, on virtual time, and reads its counts."""
 
-from __future__ import annotations
-
 import marshal
 import os
 import re

@@ -1,7 +1,5 @@
 """The list of scenarios. A name that ends in `-10x` has ten times the size of the name without it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Final, NamedTuple

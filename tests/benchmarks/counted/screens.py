@@ -1,7 +1,5 @@
 """The scenarios that use the console. Each continues where the previous one in its session ended."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from tests.benchmarks.counted.brokers import BOOTSTRAP, PARTITIONS, RATE, topic_name

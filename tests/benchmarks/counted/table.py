@@ -1,7 +1,5 @@
 """Formats the comparisons."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 

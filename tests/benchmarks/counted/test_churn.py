@@ -1,7 +1,5 @@
 """A console that stays open holds no more at the end than halfway, however much comes and goes."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from pathlib import Path

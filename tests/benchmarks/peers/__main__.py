@@ -1,7 +1,5 @@
 """Compare ktui with other tools: `python3 dev.py bench-peers --help`."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import shlex

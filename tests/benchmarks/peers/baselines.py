@@ -1,7 +1,5 @@
 """Measures baselines: the time to receive the same bytes from the same servers and discard them."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import socket

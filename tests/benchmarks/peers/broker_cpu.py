@@ -1,7 +1,5 @@
 """Measures the CPU time that a team's idle consoles cost a broker."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Iterator

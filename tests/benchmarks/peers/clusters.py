@@ -1,7 +1,5 @@
 """The benchmark clusters, from two hundred topics to a million partitions."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager

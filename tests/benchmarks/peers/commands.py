@@ -1,7 +1,5 @@
 """Measures one-shot commands: cluster status, key search, a dead bootstrap server and controller lookup."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -1,7 +1,5 @@
 """Measures the startup time, resource use and key latency of consoles, each in its own terminal."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import re

@@ -1,7 +1,5 @@
 """Charts a result against cluster size, with one line per tool and logarithmic axes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from html import escape

@@ -1,7 +1,5 @@
 """Measures each exporter's scrape time, CPU use and memory with 200 groups."""
 
-from __future__ import annotations
-
 import os
 import re
 import statistics

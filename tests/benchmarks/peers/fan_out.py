@@ -1,7 +1,5 @@
 """Measures a key search in twelve topics, and the status of twenty clusters."""
 
-from __future__ import annotations
-
 import shlex
 import tempfile
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Stores the results as a JSON document, by cluster, row and tool."""
 
-from __future__ import annotations
-
 import json
 import os
 import platform

@@ -1,7 +1,5 @@
 """A sweep over the end offsets of many partitions."""
 
-from __future__ import annotations
-
 import random
 import struct
 from typing import Final

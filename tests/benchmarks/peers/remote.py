@@ -1,7 +1,5 @@
 """The main commands on a distant cluster, where round trips decide the time."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping
 from typing import Final

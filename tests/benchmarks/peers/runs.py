@@ -1,7 +1,5 @@
 """Times commands, and accepts a timing only if the exit code and the output are correct."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

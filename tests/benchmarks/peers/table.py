@@ -1,7 +1,5 @@
 """Formats the results as tables for the manual."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 

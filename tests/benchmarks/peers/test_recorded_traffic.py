@@ -1,7 +1,5 @@
 """Requests recorded by the proxy are replayed, and return the same bytes."""
 
-from __future__ import annotations
-
 import socket
 import struct
 from itertools import count

@@ -1,7 +1,5 @@
 """A tool that fails or gives wrong output gets no timing."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

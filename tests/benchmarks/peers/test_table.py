@@ -1,7 +1,5 @@
 """The published comparison tables and charts: which tool is best, and how failures are shown."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Finds the tools to compare on PATH, or installs them beside this checkout."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Finds the partitions on which clients cannot write with acks=all, or cannot read new records."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection
 from dataclasses import dataclass

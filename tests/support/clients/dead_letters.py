@@ -1,7 +1,5 @@
 """The headers that frameworks put on dead-letter records, spelled out so that tests do not rely on ktui's table."""
 
-from __future__ import annotations
-
 import struct
 import time
 from collections.abc import Iterable, Sequence

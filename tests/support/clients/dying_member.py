@@ -1,7 +1,5 @@
 """A group member in a separate process, which dies without leaving the group."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 Brokers learn of a change at different times, and librdkafka cannot choose which one it queries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from kio.schema.metadata.v9 import request, response

@@ -1,7 +1,5 @@
 """Independent clients to compare ktui with: librdkafka, kazoo, a handwritten DescribeQuorum request and kcat."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import shutil

@@ -1,7 +1,5 @@
 """librdkafka clients that remember every record, to show that none that was acknowledged gets lost."""
 
-from __future__ import annotations
-
 import itertools
 import random
 import threading

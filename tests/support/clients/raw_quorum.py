@@ -4,8 +4,6 @@ DescribeQuorum (key 55) version 0 is encoded by hand, so that no code is shared 
 Kafka's DescribeQuorumRequest.json and DescribeQuorumResponse.json, which are flexible since version 0.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from dataclasses import dataclass

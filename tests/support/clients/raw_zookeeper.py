@@ -1,7 +1,5 @@
 """A ZooKeeper client that writes over a plain blocking socket, only for servers that tests start."""
 
-from __future__ import annotations
-
 import json
 import socket
 import struct

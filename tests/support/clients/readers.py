@@ -1,7 +1,5 @@
 """Group members from two client libraries, which can be slow, stuck, unstable or healthy."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

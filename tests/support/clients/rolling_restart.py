@@ -1,7 +1,5 @@
 """Clients that run during a rolling restart, and record rejected writes and offline partitions."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """Members of a share group (KIP-932) and a streams group (KIP-1071), built from raw requests."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Sequence
 from datetime import timedelta

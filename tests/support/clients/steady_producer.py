@@ -4,8 +4,6 @@ Usage: `python steady_producer.py FILE SERVERS SECONDS ACKS TOPIC=RATE…`. Ever
 acknowledged` to FILE for each topic. SIGTERM stops it early.
 """
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Creates groups that lag for a known cause, and healthy groups that look similar."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Mapping

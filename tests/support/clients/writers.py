@@ -1,7 +1,5 @@
 """Writes records to individual partitions at steady rates, from a background thread."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import Counter

@@ -4,8 +4,6 @@ The simulated brokers hold the partitions. The controller does not check that a 
 serves all metadata.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

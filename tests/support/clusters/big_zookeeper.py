@@ -1,7 +1,5 @@
 """A real ZooKeeper without brokers, filled with the metadata that a controller would write for any cluster size."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Observes a sandbox broker from the inside, through its thread dumps and its request log."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Independent implementations of the Kafka protocol, each on 127.0.0.1 with a topic `orders`."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from collections.abc import Iterator

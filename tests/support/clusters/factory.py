@@ -5,8 +5,6 @@ that tests see what users see, and any other cluster has long ones. A spec may s
 subject of its test. Benchmarks may create a plain `Sandbox` instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Simulates brokers that fail and recover, and feeds the events to ktui's history without any servers."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """A Kafka-compatible stub server that has one address for three brokers, and rejects some requests."""
 
-from __future__ import annotations
-
 import io
 import socket
 import struct

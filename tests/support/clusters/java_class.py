@@ -4,8 +4,6 @@ The format is in chapter 4 of the Java Virtual Machine Specification. The versio
 branches needs no stack map.
 """
 
-from __future__ import annotations
-
 import struct
 from pathlib import Path
 from typing import Final

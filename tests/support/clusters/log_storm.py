@@ -1,7 +1,5 @@
 """Encodes a metadata log of any size, and the burst of records that a broker failure causes."""
 
-from __future__ import annotations
-
 import random
 import struct
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Applies random topic changes to a real cluster through independent clients."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from datetime import timedelta

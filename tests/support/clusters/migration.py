@@ -1,7 +1,5 @@
 """Migrates a sandbox from ZooKeeper to KRaft, one phase at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Seeded topics, groups and faults for one MirrorMaker flow, and what real consumers read on both of its clusters."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """A real MirrorMaker 2 between two one-broker sandboxes, whose aliases are `a` (source) and `b` (target)."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

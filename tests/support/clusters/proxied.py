@@ -1,7 +1,5 @@
 """Three brokers with Kafka's default timeouts behind HAProxy. The controllers refuse ktui, as behind a firewall."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A snapshot with many partitions, whose leaders are chosen at random."""
 
-from __future__ import annotations
-
 import random
 
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot

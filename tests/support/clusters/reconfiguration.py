@@ -1,7 +1,5 @@
 """Changes to a running sandbox that it does not offer itself: a migration's rollback, and a new listener."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """A link that computes each response from the request with a handler function."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import cache
 from typing import Any

@@ -1,7 +1,5 @@
 """Simulated brokers that register with a real controller and send heartbeats, but hold no data."""
 
-from __future__ import annotations
-
 import io
 import socket
 import struct

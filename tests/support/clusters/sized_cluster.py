@@ -4,8 +4,6 @@ The controller and the metadata are real (see `BigCluster`). Each of the 30 brok
 DescribeLogDirs and ListOffsets itself and passes all other requests, such as DescribeConfigs, to the real broker.
 """
 
-from __future__ import annotations
-
 import contextlib
 import random
 import socket

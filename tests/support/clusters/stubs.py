@@ -1,7 +1,5 @@
 """Bases that give fake links and pools the members of `Link` and `LinkPool` which most tests do not care about."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cached_property
 from typing import Any

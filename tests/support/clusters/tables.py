@@ -1,7 +1,5 @@
 """Builds partition tables for tests."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Fake brokers with many groups, which respond immediately and count the traffic."""
 
-from __future__ import annotations
-
 import struct
 import time
 from collections.abc import Mapping

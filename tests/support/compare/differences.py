@@ -1,7 +1,5 @@
 """Finds the differences between two results of a command."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import zip_longest
 from typing import Final, NamedTuple

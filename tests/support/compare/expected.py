@@ -1,7 +1,5 @@
 """The differences from earlier releases that the `compare` shard accepts, each with its reason."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Runs a command with an earlier release and with the working tree at the same time."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

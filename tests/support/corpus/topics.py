@@ -6,8 +6,6 @@ confluent-kafka 2.16.2 wrote `ck.*`, and Kafka Streams 3.9.2 the rest. Each topi
 type it, and the number of that key's records in `matches`.
 """
 
-from __future__ import annotations
-
 import json
 from base64 import b64decode
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Families of identifiers: one that a user searches for, and its near misses."""
 
-from __future__ import annotations
-
 from random import Random
 from uuid import UUID
 

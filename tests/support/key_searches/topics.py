@@ -1,7 +1,5 @@
 """Generates topics and searches, and derives each result from the identifiers that went into the keys."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from itertools import count, cycle

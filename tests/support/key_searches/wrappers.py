@@ -1,7 +1,5 @@
 """The ways in which producers store an identifier in a key."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from base64 import b64encode

@@ -1,7 +1,5 @@
 """A proxy that forwards a chosen request, and then breaks the connection before the response arrives."""
 
-from __future__ import annotations
-
 import socket
 import struct
 import threading

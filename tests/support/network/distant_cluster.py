@@ -4,8 +4,6 @@ Each connection is a socket pair, so the client's own framing, pool and timeouts
 requests are served in order.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

@@ -3,8 +3,6 @@
 Everything listens on 127.0.0.1, so a caller is identified by its group ID, and a target by its ports.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Runs HAProxy on 127.0.0.1 in front of a cluster: one plain port per broker, and one TLS port that routes by SNI."""
 
-from __future__ import annotations
-
 import shutil
 import signal
 import socket

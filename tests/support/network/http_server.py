@@ -3,8 +3,6 @@
 The servers of `http.server` keep serving open connections after they stop, and notice a stop only by polling.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import ssl

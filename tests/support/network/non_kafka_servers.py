@@ -1,7 +1,5 @@
 """Local servers that accept connections but do not speak the Kafka protocol."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import ssl

@@ -1,7 +1,5 @@
 """Proxies on 127.0.0.1 that resolve `.invalid` names to 127.0.0.1, which imitates a private network."""
 
-from __future__ import annotations
-
 import base64
 import socket
 import sys

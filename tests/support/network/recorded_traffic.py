@@ -1,7 +1,5 @@
 """A proxy that records a program's requests, so that a benchmark can replay them and discard the responses."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import threading

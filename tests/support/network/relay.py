@@ -3,8 +3,6 @@
 `.invalid` names resolve to 127.0.0.1, which imitates a private network.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import sys

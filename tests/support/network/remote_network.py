@@ -4,8 +4,6 @@ It is reachable only through exposed ports on 127.0.0.1, whose connections `remo
 namespace.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -3,8 +3,6 @@
 The listening socket was opened outside, and every socket opened here is inside. The program exits with its parent.
 """
 
-from __future__ import annotations
-
 import fcntl
 import socket
 import struct

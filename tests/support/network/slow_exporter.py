@@ -1,7 +1,5 @@
 """A metrics endpoint on 127.0.0.1 that takes a long time for each scrape."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -4,8 +4,6 @@ It rewrites the addresses that the nodes advertise, so any client stays behind i
 configuration. Packet loss and TCP slow start are not modelled.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import ssl

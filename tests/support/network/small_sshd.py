@@ -3,8 +3,6 @@
 It accepts the key in `user.pub`, and forwards connections for the given names to 127.0.0.1.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import sys

@@ -1,7 +1,5 @@
 """A real SSH server on 127.0.0.1, which resolves host names that the rest of the machine cannot."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

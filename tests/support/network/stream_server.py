@@ -3,8 +3,6 @@
 Closing an `asyncio.Server` stops only its listener, and leaves its connections and their tasks running.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Callable, Coroutine

@@ -1,7 +1,5 @@
 """A port forward whose destination can be changed, and which records the requests that it carries."""
 
-from __future__ import annotations
-
 import socket
 from collections import defaultdict
 

@@ -1,7 +1,5 @@
 """An address for `zookeeper.connect` that keeps the brokers' sessions, whatever it does to new connections."""
 
-from __future__ import annotations
-
 import socket
 import sys
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Compares rendered screens and `ktui status` with the truth. Each check yields its mismatches."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final

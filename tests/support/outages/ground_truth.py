@@ -1,7 +1,5 @@
 """The real state of a sandbox under faults, from the faults themselves, librdkafka and the servers' logs."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections import Counter

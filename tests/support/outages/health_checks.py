@@ -3,8 +3,6 @@
 All outputs are held to the same exact values, so outputs that pass also agree with each other.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

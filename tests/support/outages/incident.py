@@ -1,7 +1,5 @@
 """Checks that every state of a broker's outage tells the same story."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from ktui.adapters.cluster.problems.node_states import broker_health

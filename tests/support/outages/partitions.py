@@ -1,7 +1,5 @@
 """Works out what each partition's state really is, from librdkafka's view and the faults, without ktui's code."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Steady `acks=all` traffic from librdkafka, which shows which partitions accept writes and how fast."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable

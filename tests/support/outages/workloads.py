@@ -1,7 +1,5 @@
 """Faults other than a dead or hung node: replication throttles, a reassignment and a topic's deletion."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Iterable

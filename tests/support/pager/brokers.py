@@ -1,7 +1,5 @@
 """Serves a simulated world to the group poller, through stub brokers or directly."""
 
-from __future__ import annotations
-
 import time
 from array import array
 from bisect import bisect_left

@@ -1,7 +1,5 @@
 """Runs the real `group why` against the recording or a simulated world, on a virtual clock."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable

@@ -4,8 +4,6 @@ Each case has a group and a topic of its name. Timeouts are Kafka's defaults, un
 Times are seconds since the start of the recording.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import time

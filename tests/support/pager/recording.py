@@ -1,7 +1,5 @@
 """Serves the recording that `tests/tools/group_recording.py` made of real consumers, on virtual time."""
 
-from __future__ import annotations
-
 import json
 import lzma
 import re

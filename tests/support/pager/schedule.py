@@ -1,7 +1,5 @@
 """Generates routine work and incidents from a seed, with the alerts that the manual promises for them."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 from itertools import count, cycle

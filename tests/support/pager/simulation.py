@@ -3,8 +3,6 @@
 Each run of the watcher starts from nothing but the state directory of the previous one, as after `kill -9`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

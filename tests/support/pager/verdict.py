@@ -1,7 +1,5 @@
 """Compares the alerts of a simulated watcher with those that its schedule calls for."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise

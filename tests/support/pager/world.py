@@ -3,8 +3,6 @@
 Times are seconds since midnight of the first day. A position in a topic is measured in seconds of traffic.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from dataclasses import dataclass, field
 from math import inf

@@ -1,7 +1,5 @@
 """Reduces ktui's outputs to the claims that the invariants judge."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Final

@@ -4,8 +4,6 @@ Nodes are chosen by their distance from the current controller or quorum leader.
 rerun has the same shape whichever nodes hold those roles.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from random import Random
 from typing import Final, NamedTuple

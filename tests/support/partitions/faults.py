@@ -1,7 +1,5 @@
 """Cut links and killed nodes, and what follows from them alone. Nodes have the sandbox's names."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from enum import StrEnum

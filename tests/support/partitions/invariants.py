@@ -8,8 +8,6 @@ that lacks an acknowledged record, call a stop safe that would block writes or l
 while it reaches a majority, or report a problem after Kafka has recovered.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass

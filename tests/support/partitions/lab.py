@@ -1,7 +1,5 @@
 """A sandbox in a private network, in which the links among its nodes and ktui can be cut."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager

@@ -1,7 +1,5 @@
 """Observes every node of a cluster, writes to it, and remembers the writes that were acknowledged."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Mapping

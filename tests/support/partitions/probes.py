@@ -1,7 +1,5 @@
 """Requests to one specific node, without ktui's code. A client library would choose the node by itself."""
 
-from __future__ import annotations
-
 import json
 import re
 import socket

@@ -1,7 +1,5 @@
 """Runs ktui through each bootstrap broker before, during and after one combination of faults."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import time

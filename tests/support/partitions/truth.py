@@ -1,7 +1,5 @@
 """The real state of a partitioned cluster, as seen by a client that the firewall never blocks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The ACLs of an ordinary application. They do not include DescribeConfigs, or anything on the cluster."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from confluent_kafka.admin import (

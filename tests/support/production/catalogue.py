@@ -1,7 +1,5 @@
 """The topics and consumer groups of an ordinary production cluster. This is only data, and needs no servers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 from typing import Final

@@ -1,7 +1,5 @@
 """A cluster of three brokers with Kafka's default timeouts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

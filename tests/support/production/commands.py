@@ -1,7 +1,5 @@
 """Every command that prints a table or a plan, with the workload's names, and the servers that they need."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The seeded values and headers of the catalogue's records. Nothing here needs a server."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from datetime import UTC, datetime

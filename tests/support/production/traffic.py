@@ -1,7 +1,5 @@
 """The seeded arrival times, keys and partitions of the catalogue's records. Nothing here needs a server."""
 
-from __future__ import annotations
-
 import io
 from collections.abc import Iterator
 from functools import cache

@@ -1,7 +1,5 @@
 """What independent clients see on a sandbox, to compare the console with."""
 
-from __future__ import annotations
-
 import time
 from contextlib import closing
 

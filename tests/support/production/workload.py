@@ -1,7 +1,5 @@
 """Runs the catalogue's producers and consumers on a sandbox, with librdkafka."""
 
-from __future__ import annotations
-
 import heapq
 import json
 import threading

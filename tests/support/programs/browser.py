@@ -1,7 +1,5 @@
 """Drives a headless Chromium with the DevTools protocol, and reads the terminal on its page."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import itertools

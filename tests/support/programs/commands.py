@@ -4,8 +4,6 @@ A warm process hides import faults. Each command, such as `topic list`, therefor
 succeeded once in the test run. Tests of imports, signals and terminals start their own processes.
 """
 
-from __future__ import annotations
-
 import atexit
 import os
 import subprocess

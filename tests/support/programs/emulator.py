@@ -1,7 +1,5 @@
 """A terminal emulator: pyte, plus the few control sequences that pyte lacks."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

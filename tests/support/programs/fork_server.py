@@ -1,7 +1,5 @@
 """Runs ktui commands as forks of a process that has already imported ktui, which saves most of their CPU time."""
 
-from __future__ import annotations
-
 import gc
 import importlib
 import json

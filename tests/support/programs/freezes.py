@@ -4,8 +4,6 @@ A frozen program either computes or sleeps without making progress, while a star
 watched from outside, because a thread of its own could not run while compiled code holds the GIL.
 """
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Presses ctrl+z where no shell could resume the program."""
 
-from __future__ import annotations
-
 from tests.support.clients.independent import wait_until
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import Terminal

@@ -1,7 +1,5 @@
 """Runs Java programs with Kafka Connect, Kafka Streams and MirrorMaker on the class path."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Runs ktui, and sends it SIGKILL at one step of its second dead-letter batch. Arguments: STEP WORDS..."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

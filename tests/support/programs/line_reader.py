@@ -1,7 +1,5 @@
 """Reads a program's JSON lines in a background thread, and records when each one arrived."""
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Downloads Maven artifacts that only tests need into the sandbox's cache."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import tempfile

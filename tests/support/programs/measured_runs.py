@@ -1,7 +1,5 @@
 """Measures a command's peak memory."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

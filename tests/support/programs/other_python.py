@@ -1,7 +1,5 @@
 """Runs a script as if on another version of Python."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

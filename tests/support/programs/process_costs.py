@@ -1,7 +1,5 @@
 """Measures a process's memory and CPU use with the operating system's counters."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from typing import Final

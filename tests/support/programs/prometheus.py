@@ -1,7 +1,5 @@
 """A real Prometheus and a real Alertmanager, each on a free port of 127.0.0.1."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -9,8 +9,6 @@ be idle, which makes an action cheap and lets actions race. A seed fixes the inp
 
 # ruff: noqa: T201 - the output is the log of actions
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

@@ -1,7 +1,5 @@
 """Runs `ktui record` as a process, and reads its recording."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -4,8 +4,6 @@ ktui repeats late requests, and sends others in advance if a broker seems distan
 clock, the brokers still seem near and prompt, so that a test can count requests.
 """
 
-from __future__ import annotations
-
 import runpy
 import time
 from typing import Final

@@ -1,7 +1,5 @@
 """Runs ktui as many users who share nothing, as on separate laptops or in new containers."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile

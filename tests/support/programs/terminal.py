@@ -1,7 +1,5 @@
 """Drives a program in a pseudo-terminal: sends keys and signals, and reads the screen."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """Runs commands and visits every console screen, for tests on servers that are not Apache Kafka."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Runs `ktui watch` as a process, and a webhook that records its alerts. Both use 127.0.0.1."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

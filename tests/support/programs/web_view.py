@@ -1,7 +1,5 @@
 """Runs `ktui serve`."""
 
-from __future__ import annotations
-
 import os
 import re
 import socket

@@ -4,8 +4,6 @@ One console watches for 19 minutes. Another opens four minutes after the event, 
 (even seeds) or 15 s (odd seeds).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import pairwise

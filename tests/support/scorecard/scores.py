@@ -1,7 +1,5 @@
 """Turns what the consoles showed into a score for each shape."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import inf

@@ -1,7 +1,5 @@
 """The catalogue of traffic, and what an operator needs to see of each shape."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from math import inf, pi, sin

@@ -1,7 +1,5 @@
 """The scores that each shape must reach over twenty seeds."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Rates over time, and the ways in which producers turn a rate into records."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import exp, floor, sqrt
 from random import Random

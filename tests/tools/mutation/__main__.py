@@ -3,8 +3,6 @@
 Only the tests closest to the mutated code run, and none on real servers, so the score is a lower bound.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """Draws a seeded sample of Cosmic Ray's mutants from the code whose faults lose data or hide an outage."""
 
-from __future__ import annotations
-
 import ast
 import difflib
 import random
@@ -35,7 +33,8 @@ TARGETS: Final = {
         " changes/operations/finalize_upgrade.py changes/operations/add_partitions.py"
     ),
     "safe to stop": (
-        "safe_to_stop/judge.py safe_to_stop/majority.py safe_to_stop/preconditions.py safe_to_stop/stop_check.py"
+        "brokers/safe_to_stop/judge.py brokers/safe_to_stop/majority.py brokers/safe_to_stop/preconditions.py"
+        " brokers/safe_to_stop/stop_check.py"
     ),
     "account of a read": "records/account.py client/fetching/account.py common/offset_account.py",
     "partition health": (

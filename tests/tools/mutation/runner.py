@@ -1,7 +1,5 @@
 """Runs pytest in processes that are forked after the libraries are loaded, which takes longer than most tests."""
 
-from __future__ import annotations
-
 import gc
 import multiprocessing
 import os

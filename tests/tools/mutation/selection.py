@@ -3,8 +3,6 @@
 IDs on the command line would be slow to collect, and a mutant that only changes an ID would cause an error.
 """
 
-from __future__ import annotations
-
 import resource
 import sys
 from pathlib import Path

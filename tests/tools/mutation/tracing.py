@@ -1,7 +1,5 @@
 """Pytest plugin that saves each passing test's duration, and the lines of the mutation targets that it runs."""
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Decides whether a mutant caused a failure, as opposed to load, a flaky test or a broken tool."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 Run = Callable[[list[str]], list[str]]

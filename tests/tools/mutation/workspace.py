@@ -1,7 +1,5 @@
 """Runs tests against mutants in a copy of the checkout, so that an interrupted run leaves no mutant behind."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import shutil

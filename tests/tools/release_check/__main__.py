@@ -7,8 +7,6 @@ Ctrl-C, SIGTERM and SIGHUP give the running checks two minutes to stop their clu
 they started. A second Ctrl-C kills them at once. Under nohup, SIGHUP is ignored.
 """
 
-from __future__ import annotations
-
 import argparse
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """The checks of a release, and how the output of each is judged."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """Starts the command of a check, and ends every process that it leaves behind."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

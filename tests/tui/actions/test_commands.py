@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from collections import Counter
 
 from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, HelpGroup, key_text

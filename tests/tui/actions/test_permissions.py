@@ -1,7 +1,5 @@
 """The permission registry is complete, and agrees with the code and the manual."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

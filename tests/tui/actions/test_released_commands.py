@@ -1,7 +1,5 @@
 """The `:` words and `[keys]` names of earlier releases keep working beside their aliases."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Commands are found by the words that Kafka operators use."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.tui.actions.commands import BY_NAME, COMMANDS

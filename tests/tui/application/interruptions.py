@@ -1,7 +1,5 @@
 """The ways to leave ktui. Run as a program, this starts every kind of change and export, and stalls them all."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

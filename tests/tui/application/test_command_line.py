@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.tui.actions.command import CommandError

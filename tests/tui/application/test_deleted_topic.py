@@ -1,7 +1,5 @@
 """Where the console goes after it has deleted a topic."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.tui.actions.page_stack import Location

@@ -1,7 +1,5 @@
 """The header uses the width that it has."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -3,8 +3,6 @@
 `tests/integration/test_interrupted_backups.py` does the same on real servers.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

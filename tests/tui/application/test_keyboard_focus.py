@@ -1,7 +1,5 @@
 """The next key reaches the right widget after a click, a dialog or a deletion."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

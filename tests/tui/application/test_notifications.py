@@ -1,7 +1,5 @@
 """Confirmations disappear automatically, but a refusal stays until it has been read."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.tui.application.notifications import MIN_DISPLAY_S, PERSISTENT_TIMEOUT_S, REFUSED

@@ -1,7 +1,5 @@
 """The command palette finds commands and topics."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 

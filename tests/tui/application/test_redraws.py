@@ -1,7 +1,5 @@
 """A cluster state redraws a screen only if the screen shows something of what is new."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """Screens that are imported on first use."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

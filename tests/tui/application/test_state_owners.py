@@ -1,7 +1,5 @@
 """What survives each way of leaving a screen: filters, tabs, sort orders, cursors, marks, tails and the pin."""
 
-from __future__ import annotations
-
 from contextlib import asynccontextmanager
 
 import pytest

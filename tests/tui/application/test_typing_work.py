@@ -1,7 +1,5 @@
 """A typed character neither lays out the screen nor builds rows that have not changed."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """The tables that take their columns from the main topic, partition and group tables."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.tui.exports.table_file import field_name

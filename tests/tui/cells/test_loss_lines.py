@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.cells.loss_lines import loss_line
 from ktui.tui.lists.impact import ImpactLevel, ImpactScanner

@@ -1,7 +1,5 @@
 """A partly measured rate stays readable in the cells that show it or depend on it."""
 
-from __future__ import annotations
-
 from ktui.lower_bound import LowerBound
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.text.formats import rate

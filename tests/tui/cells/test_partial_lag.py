@@ -1,7 +1,5 @@
 """A partition with unknown lag does not hide the lag of the others."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.tui.cells.lag_cells import lag_cell

@@ -1,7 +1,5 @@
 """The cells of a partition with a replica in a failed log directory, whose broker is still up."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Finds all commands of the CLI, so that tests cover a new command without being edited."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import click

@@ -1,7 +1,5 @@
 """Parses and checks example command lines."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

@@ -1,7 +1,5 @@
 """Runs ktui's command line."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Runs ktui from a shell."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Switching to another cluster from the console."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
@@ -25,7 +23,7 @@ def picker_for(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker |
     """Return a function that starts a console with the given arguments and returns its picker, which picks
     TYPED."""
     form = SimpleNamespace(run=lambda: UseTarget(TYPED), failure=None)
-    monkeypatch.setattr("ktui.tui.connect.app.ConnectApp", lambda *_, **__: form)
+    monkeypatch.setattr("ktui.tui.cli.choose_cluster.ConnectApp", lambda *_, **__: form)
     given: list[ClusterPicker | None] = []
 
     def run_console(_: ConnectionConfig, *, ask: ClusterPicker | None, **__: Any) -> int:
@@ -88,7 +86,7 @@ def test_options_such_as_allow_writes_are_dropped_when_switching_to_another_clus
     assert (typed_cluster.expect_cluster_id, typed_cluster.live_log) == (None, False)
 
     form = SimpleNamespace(run=lambda: UseProfile("prod"), failure=None)
-    monkeypatch.setattr("ktui.tui.connect.app.ConnectApp", lambda *_, **__: form)
+    monkeypatch.setattr("ktui.tui.cli.choose_cluster.ConnectApp", lambda *_, **__: form)
     with click.Context(click.Command("ktui")):
         prod = picker(left)
     assert (prod.is_locked, prod.is_read_only, prod.live_log) == (True, True, False)

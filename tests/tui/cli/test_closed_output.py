@@ -1,8 +1,6 @@
 """Exit codes and outcomes are still reported when standard output or error is closed, full or a broken
 pipe."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Kafka-compatible servers that lack some APIs: each gap is explained, and the rest is shown."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import subprocess

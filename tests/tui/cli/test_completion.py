@@ -1,7 +1,5 @@
 """Shell completion: the scripts and the completions that they request."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The `--csv` option of the list commands."""
 
-from __future__ import annotations
-
 import sys
 
 import click

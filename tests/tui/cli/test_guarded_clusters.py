@@ -1,7 +1,5 @@
 """A profile's cluster is recognized, and guarded, on connections that do not name the profile."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os
@@ -199,7 +197,7 @@ async def test_doctor_names_the_recognized_profile(monkeypatch):
     async def diagnose(*_):
         yield diagnostics.ClusterPermissionsCheck("cluster-a", 1, None, "timed out")
 
-    monkeypatch.setattr(diagnostics, "diagnose_cluster", diagnose)
+    monkeypatch.setattr("ktui.tui.cli.doctor.command.diagnose_cluster", diagnose)
     target = ConnectionConfig(target_with(ID + PRODUCTION).bootstrap_servers)
     lines = []
     await _check_brokers(target, lines.append, retry_zookeeper=False)
@@ -289,7 +287,7 @@ async def test_doctor_warns_about_profile_settings_without_effect(
     async def diagnose(*_):
         yield diagnostics.ClusterPermissionsCheck("cluster-a", 1, None, "timed out")
 
-    monkeypatch.setattr(diagnostics, "diagnose_cluster", diagnose)
+    monkeypatch.setattr("ktui.tui.cli.doctor.command.diagnose_cluster", diagnose)
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path if is_writable else config_path()))
     target_with(profile)
     config_path().chmod(0o644)
@@ -387,7 +385,7 @@ def test_schema_change_has_the_safeguards_of_the_profile_of_its_registry(
         targets.append(target)
         return 0
 
-    monkeypatch.setattr("ktui.tui.cli.changes.change_service.change_service", change_service)
+    monkeypatch.setattr("ktui.tui.cli.schemas.commands.change_service", change_service)
     monkeypatch.setattr("ktui.tui.cli.schemas.commands.run_command", lambda run: asyncio.run(run()))
     schema.main(["delete", "a", "--schema-registry", "http://127.0.0.1:3", *words], standalone_mode=False)
     assert with_safeguards(targets[0], "other" if words else None).is_locked is is_refused

@@ -1,7 +1,5 @@
 """A command line with the habits of another tool runs, or fails with what does."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from typing import Any

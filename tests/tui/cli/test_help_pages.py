@@ -1,7 +1,5 @@
 """Every help page has a summary, ordered options and examples that the real parsers accept."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The flags of Kafka's own tools are translated, or the error names their equivalent."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from pathlib import Path

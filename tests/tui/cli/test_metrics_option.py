@@ -1,7 +1,5 @@
 """`--broker-metrics`. These tests only parse URLs."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig

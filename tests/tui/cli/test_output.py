@@ -1,7 +1,5 @@
 """Standard output with a blocked reader, as in `ktui events | less`."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """`ktui profile list`."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Each client property is applied, irrelevant, or named once by the commands that it would affect."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

@@ -1,7 +1,5 @@
 """No command silently drops a value of a repeated option."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Which commands ask a broker for topic configs although ZooKeeper may be down."""
 
-from __future__ import annotations
-
 import sys
 from importlib import import_module
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """The command line as a process: its messages and exit codes."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The sequential round trips and every request of the main commands, on a distant cluster and the simulated clock."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """The names that `--screen` accepts match the catalogue of screens."""
 
-from __future__ import annotations
-
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.paths import parse_location
 from ktui.tui.actions.screens import SCREENS as CATALOGUE

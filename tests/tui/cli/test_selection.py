@@ -1,7 +1,5 @@
 """Names, patterns and `--sort` in the commands that read."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from unittest.mock import AsyncMock

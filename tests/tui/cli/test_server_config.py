@@ -1,7 +1,5 @@
 """The connection settings that `--server-config` and `-c` derive from a file. Nothing here connects."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

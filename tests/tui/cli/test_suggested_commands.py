@@ -1,7 +1,5 @@
 """Every suggested command can be pasted, and names the cluster that it is meant for."""
 
-from __future__ import annotations
-
 import ast
 import re
 import shlex

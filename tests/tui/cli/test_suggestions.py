@@ -1,7 +1,5 @@
 """Mistyped commands, options and names get a suggestion."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 from difflib import get_close_matches

@@ -1,7 +1,5 @@
 """The precedence of connection options, the profile and the environment."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

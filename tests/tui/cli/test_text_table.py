@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.tui.cli.text_table import table_lines
 from ktui.widgets.text.cells import Tone
 

@@ -1,7 +1,5 @@
 """Impossible topic names are refused while the command line is parsed."""
 
-from __future__ import annotations
-
 import click
 import pytest
 

@@ -1,7 +1,5 @@
 """`ktui topic list --rates SECONDS`."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 
@@ -37,7 +35,7 @@ def seconds(monkeypatch: pytest.MonkeyPatch) -> list[float]:
         durations.append(seconds)
         return MEASUREMENT
 
-    monkeypatch.setattr("ktui.adapters.rates.sampling.measure.measure_rates", measure)
+    monkeypatch.setattr("ktui.tui.cli.topics.reading.measure_rates", measure)
     return durations
 
 

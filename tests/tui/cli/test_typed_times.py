@@ -1,7 +1,5 @@
 """The CLI reads a time without a zone as UTC, and prints UTC, whatever the local time zone."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from typing import Final

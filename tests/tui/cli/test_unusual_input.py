@@ -1,7 +1,5 @@
 """Mistaken and unusual input gets a message that names the cause, and odd names survive a round trip."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shlex

@@ -1,7 +1,5 @@
 """`--via` reaches every kind of server, and errors name the hop that failed."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from pathlib import Path

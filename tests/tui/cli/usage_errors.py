@@ -1,7 +1,5 @@
 """Captures the usage error of a command line."""
 
-from __future__ import annotations
-
 import click
 import pytest
 

@@ -1,7 +1,5 @@
 """Builds profiles and the list of known clusters."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Keyboard navigation in the cluster list."""
 
-from __future__ import annotations
-
 import time
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The connection settings that a console gets after switching clusters."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -71,7 +69,7 @@ def test_profile_edit_made_in_the_cluster_list_applies_on_return_to_the_console(
     def edit(file: Path, name: str) -> None:
         file.write_text(file.read_text() + "read_only = true\n")
 
-    monkeypatch.setattr("ktui.tui.profiles.editing.edit_profile", edit)
+    monkeypatch.setattr("ktui.tui.cli.cluster_switcher.edit_profile", edit)
     others, given = starting("-p", "prod", "--allow-writes", keys=(EditProfile("prod"), KeepCluster()))
     target = others.choose_next(Feed(target_from_options(given)), "")
     assert (target.name, target.is_read_only, target.allows_writes) == ("prod", True, False)

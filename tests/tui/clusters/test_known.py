@@ -1,7 +1,5 @@
 """Which clusters are polled, and what is kept when a console opens and closes."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

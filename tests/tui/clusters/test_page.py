@@ -1,7 +1,5 @@
 """How the cluster list shows clusters in every state."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

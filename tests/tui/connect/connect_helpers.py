@@ -1,7 +1,5 @@
 """Builds and drives the connection form."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The start screen: its choices, and testing a connection before it is used."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Other tools' files, config providers and a broker's own file in the connection form."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

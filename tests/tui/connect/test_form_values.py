@@ -1,7 +1,5 @@
 """What is typed into the form becomes a target and a profile without secrets."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Pasted addresses, commands and config files fill the connection form."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

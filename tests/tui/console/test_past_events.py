@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import AsyncIterator
@@ -17,7 +15,6 @@ from ktui.adapters.events.entries import TimelineEntry
 from ktui.adapters.events.kinds import EventKind
 from ktui.adapters.events.past.model import EventHistory, PastSource
 from ktui.adapters.events.timeline import Timeline
-from ktui.adapters.live import past_events as sources
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.tui.cli.events.lines import past_json_lines
 from ktui.tui.console.saved.history import join_past, join_runs
@@ -48,8 +45,8 @@ async def opened(
         calls.append("hint")
         return replace(past, source=PastSource.LEADER_EPOCHS, sampled=30)
 
-    monkeypatch.setattr(sources, "read_past", read_past)
-    monkeypatch.setattr(sources, "with_epoch_hint", with_epoch_hint)
+    monkeypatch.setattr("ktui.tui.console.past_events.read_past", read_past)
+    monkeypatch.setattr("ktui.tui.console.past_events.with_epoch_hint", with_epoch_hint)
     live = ScriptedCluster()
     live.now = NOW
     live.load(ORDERS)
@@ -139,7 +136,7 @@ async def test_snapshot_that_waits_for_the_hint_keeps_no_replica_sizes(
         return past
 
     async with opened(monkeypatch, replace(QUIET, source=None), [], snapshot) as running:
-        monkeypatch.setattr(sources, "with_epoch_hint", with_epoch_hint)
+        monkeypatch.setattr("ktui.tui.console.past_events.with_epoch_hint", with_epoch_hint)
         await running.press("7")
         await tick_until_loaded(running)
     assert [(first.topics, first.sizes.replicas) for first in kept] == [(snapshot.topics, {})]
@@ -164,7 +161,7 @@ def serve_log(monkeypatch: pytest.MonkeyPatch, calls: list[str], result: EventHi
             raise result
         return result
 
-    monkeypatch.setattr(sources, "read_log_once", read_log_once)
+    monkeypatch.setattr("ktui.tui.console.past_events.read_log_once", read_log_once)
 
 
 async def read_log(running: Console, command: str = "read-log") -> None:

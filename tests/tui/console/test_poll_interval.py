@@ -1,7 +1,5 @@
 """The slower and faster keys change the poll interval of the sources."""
 
-from __future__ import annotations
-
 from typing import cast
 
 from ktui.adapters.live.connect import LiveCluster, make_cluster

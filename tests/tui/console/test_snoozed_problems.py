@@ -1,7 +1,5 @@
 """A snoozed problem is not counted until it resolves, recurs or worsens."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

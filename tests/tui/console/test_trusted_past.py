@@ -1,7 +1,5 @@
 """What a new console draws and marks of the past, against the true arrivals."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from random import Random

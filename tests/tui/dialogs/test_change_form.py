@@ -1,7 +1,5 @@
 """A form is made from the fields of the change, and reads what is typed as the shell does."""
 
-from __future__ import annotations
-
 from datetime import UTC
 from typing import Any
 

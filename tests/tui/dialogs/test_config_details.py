@@ -1,7 +1,5 @@
 """`enter` on a config shows its documentation and where its value comes from."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

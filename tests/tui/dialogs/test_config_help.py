@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType, ConfigValue
 from ktui.tui.dialogs.config_help import config_help_text, truncate_to_sentences
 

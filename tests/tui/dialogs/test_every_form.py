@@ -1,7 +1,5 @@
 """Every form keeps the cluster's name visible, selects a value on focus, and is refilled after its plan."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from functools import partial

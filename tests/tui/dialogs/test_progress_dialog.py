@@ -1,7 +1,5 @@
 """Cancelling the work behind a progress dialog."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

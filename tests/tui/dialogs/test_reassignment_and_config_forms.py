@@ -1,7 +1,5 @@
 """The reassignment and config forms accept everything that the CLI accepts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`ktui tail --json | ktui produce --json`: a copy has the bytes of the original."""
 
-from __future__ import annotations
-
 import io
 import json
 import random

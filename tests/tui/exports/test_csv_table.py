@@ -1,7 +1,5 @@
 """The CSV format of exported tables."""
 
-from __future__ import annotations
-
 import csv
 import io
 

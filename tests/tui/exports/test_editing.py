@@ -1,7 +1,5 @@
 """`ktui tail --json | jq | ktui produce --json`: an edit changes what was edited, and nothing else."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import io

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import json
 
 from ktui.tui.exports.event_json import entry_line

@@ -1,7 +1,5 @@
 """An export's file while it is written, and afterwards."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.tui.exports.new_files import new_export

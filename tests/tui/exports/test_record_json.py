@@ -1,7 +1,5 @@
 """Record JSON preserves every byte and contains no terminal control characters."""
 
-from __future__ import annotations
-
 import json
 
 from ktui.adapters.common.decoded_text import RecordPart

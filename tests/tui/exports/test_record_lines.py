@@ -1,7 +1,5 @@
 """Each format prints a batch exactly as it prints the records one by one."""
 
-from __future__ import annotations
-
 from functools import partial
 from unittest.mock import Mock
 

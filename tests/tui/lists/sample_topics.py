@@ -1,7 +1,5 @@
 """Builds topics to search."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.records.filters.parser import parse_filter

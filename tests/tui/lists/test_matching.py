@@ -1,7 +1,5 @@
 """The list filter, as the screens apply it."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """The order in which nearly equal rates keep their places."""
 
-from __future__ import annotations
-
 from itertools import combinations, pairwise
 from random import Random
 

@@ -1,7 +1,5 @@
 """Problem titles."""
 
-from __future__ import annotations
-
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,

@@ -1,7 +1,5 @@
 """A problem as JSON, and the command that goes with it."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.problems.model import (

@@ -1,7 +1,5 @@
 """Outage summaries for hand-made snapshots: what works, what is blocked and what to do next."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

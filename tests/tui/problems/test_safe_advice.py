@@ -1,7 +1,5 @@
 """Following a suggested next step must not lose data or reduce availability."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import nullcontext
 from dataclasses import replace

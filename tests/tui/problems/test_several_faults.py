@@ -1,7 +1,5 @@
 """What the screens say when several nodes are down at once. Each case runs through the real reducer."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """The one-line health verdict, and the message when there are no problems."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

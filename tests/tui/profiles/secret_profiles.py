@@ -1,7 +1,5 @@
 """A profile whose password comes from a secret."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.authentication.security import PasswordLogin, Security
 
 PROFILE = """

@@ -1,7 +1,5 @@
 """Reloading a password that changes while a console is open, from each kind of source."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

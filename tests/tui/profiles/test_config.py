@@ -1,7 +1,5 @@
 """The configuration file: valid settings, and errors with line numbers for invalid ones."""
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

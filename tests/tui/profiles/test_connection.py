@@ -1,7 +1,5 @@
 """Opening a profile unattended, when no prompt is possible."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -1,7 +1,5 @@
 """A mask hides its field however the topic and the path are spelled."""
 
-from __future__ import annotations
-
 import json
 import random
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The `problems` table of a profile: lag thresholds and ignored problems."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

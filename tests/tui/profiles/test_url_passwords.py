@@ -1,7 +1,5 @@
 """Passwords in the URLs of `config.toml`."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.errors import NoResponseError

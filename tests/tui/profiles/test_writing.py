@@ -1,7 +1,5 @@
 """Adding a profile preserves the rest of the config file."""
 
-from __future__ import annotations
-
 import stat
 from pathlib import Path
 

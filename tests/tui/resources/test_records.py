@@ -1,7 +1,5 @@
 """The key or filter after the topic in `:tail TOPIC …`."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.records.filters.parser import parse_filter

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.cluster.events import ControllerChanged
 from ktui.adapters.cluster.model import Controller
 from ktui.tui.text.chart_data import SPANS, ChartQuery, chart_data

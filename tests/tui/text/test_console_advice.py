@@ -1,7 +1,5 @@
 """Shell advice as the console shows it."""
 
-from __future__ import annotations
-
 import random
 import shlex
 import subprocess

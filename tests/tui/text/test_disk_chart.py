@@ -1,7 +1,5 @@
 """The disk chart can be read without colour, in ASCII, at any usual width and with many brokers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The text that describes MirrorMaker flows."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.mirror.model import Flow, MirroredTopic, Readiness, StandbyGroup

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.tui.text.read_failures import MAX_FAILURE_LINES, read_failure_lines
 from ktui.widgets.text.cells import plain

@@ -1,7 +1,5 @@
 """The available themes, and their contrast."""
 
-from __future__ import annotations
-
 import re
 from itertools import product
 from pathlib import Path

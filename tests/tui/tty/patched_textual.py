@@ -3,8 +3,6 @@
 As a program, it runs the console in a terminal with `MODULE:NAME` hidden.
 """
 
-from __future__ import annotations
-
 import builtins
 import sys
 from typing import Any

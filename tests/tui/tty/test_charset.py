@@ -1,7 +1,5 @@
 """Which characters a terminal gets."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """After an internal error, ktui restores the terminal, prints a summary and writes an anonymous report."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """ctrl+z with and without a shell that can resume the console, and the variables of what lies in between."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """The console keeps working if a newer Textual moves its private APIs."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A simulated cluster for tests that change topics, partitions and brokers by keyboard."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A console in which every table has several rows. Add the data of a new screen here."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import replace
@@ -21,13 +19,10 @@ from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValu
 from ktui.adapters.client.requests.transactions import Transaction
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.connectors import clusters
 from ktui.adapters.groups.history.lag import GroupHistory
 from ktui.adapters.groups.history.model import Generation
-from ktui.adapters.polling import last_writes, topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
-from ktui.adapters.records.key_stats import sampler
 from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
 from ktui.tui.views.acls import view as acls_view
@@ -40,6 +35,8 @@ from ktui.tui.views.mirror.monitor import MirrorMonitor, PeerReport
 from ktui.tui.views.partitions.reassignments import view as reassignments_view
 from ktui.tui.views.quotas import view as quotas_view
 from ktui.tui.views.topics.page.tabs import access
+from ktui.tui.views.topics.page.tabs import keys as keys_tab
+from ktui.tui.views.topics.page.tabs import producers as producers_tab
 from ktui.tui.views.topics.review import view as review_view
 from ktui.tui.views.upgrades import view as upgrade_view
 from ktui.tui.views.users import view as users_view
@@ -62,6 +59,7 @@ from tests.tui.scripted_tail import record
 from tests.tui.views.acls.sample_acls import RULES
 from tests.tui.views.brokers.safe_to_stop.stubs import Brokers, quorum_of
 from tests.tui.views.groups.history.sample_history import history
+from tests.tui.views.read_stubs import stub_last_writes, stub_topic_details
 from tests.tui.views.topics.page.sample_key_stats import STATS
 from tests.tui.views.topics.page.sample_producers import WRITER
 from tests.tui.views.topics.review.stubs import REVIEW, Reviewer
@@ -143,16 +141,18 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch, naming: Naming) -> None:
         (settings_view, "read_configs", {config.name: config for config in _CONFIGS}),
         (reassignments_view, "_fetch_status", (moves, ThrottleStatus({}, ()))),
         (history_view, "read_history", _group_history()),
-        (topic_details, "fetch_topic_details", TopicDetails({0: 5}, {0: 1_234, 1: 99}, None, _CONFIGS, ())),
         (
-            topic_producers,
+            producers_tab,
             "fetch_topic_producers",
             TopicProducers((WRITER, replace(WRITER, id=12, transaction=None))),
         ),
-        (sampler, "sample_keys", STATS),
-        (last_writes, "fetch_last_writes", {"invoices": round(NOW * 1_000) - 30_000, "audit.log": None}),
+        (keys_tab, "sample_keys", STATS),
     ):
         monkeypatch.setattr(module, name, _returning(named(result, naming)))
+    details = TopicDetails({0: 5}, {0: 1_234, 1: 99}, None, _CONFIGS, ())
+    stub_topic_details(monkeypatch, _returning(named(details, naming)))
+    written = {"invoices": round(NOW * 1_000) - 30_000, "audit.log": None}
+    stub_last_writes(monkeypatch, _returning(named(written, naming)))
 
 
 def _stub_checks(monkeypatch: pytest.MonkeyPatch, naming: Naming) -> None:
@@ -178,7 +178,7 @@ def _stub_checks(monkeypatch: pytest.MonkeyPatch, naming: Naming) -> None:
         active_topics=_returning((naming("orders"),)),
         connector=_returning(SimpleNamespace(config={"tasks.max": "2", "topics": naming("orders")})),
     )
-    monkeypatch.setattr(clusters, "worker_at", lambda *_: worker)
+    monkeypatch.setattr("ktui.tui.views.connectors.connector_view.worker_at", lambda *_: worker)
 
 
 def _cluster(directory: Path, naming: Naming) -> SimpleNamespace:

@@ -1,7 +1,5 @@
 """Runs the console on a recording."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from datetime import UTC

@@ -1,7 +1,5 @@
 """Runs the console with a scripted tail."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from types import SimpleNamespace

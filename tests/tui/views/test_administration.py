@@ -1,7 +1,5 @@
 """Changing topics and partitions from the console, on a simulated cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta, timezone

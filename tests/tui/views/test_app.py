@@ -1,7 +1,5 @@
 """The application frame: first paint, data age, pause, navigation, command line and help."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import AsyncMock, Mock
 

@@ -1,7 +1,5 @@
 """The breadcrumbs that show the current location and the path to it."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.tui.actions.page_stack import Location

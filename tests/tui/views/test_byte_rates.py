@@ -1,7 +1,5 @@
 """Byte rates on the screens: sparklines and marks when sorted by bytes, totals, and the Overview's heavy topics."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

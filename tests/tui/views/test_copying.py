@@ -1,7 +1,5 @@
 """`y` copies values, whatever the terminal has room to draw."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.groups.model import LagStatus

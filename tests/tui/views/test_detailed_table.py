@@ -1,7 +1,5 @@
 """The details below a table fit the space that the table leaves."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

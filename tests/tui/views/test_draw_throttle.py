@@ -1,7 +1,5 @@
 """The interval between redraws on a busy machine."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """Checks the labels in every table of every screen, under the naming schemes of production clusters."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable
 from pathlib import Path

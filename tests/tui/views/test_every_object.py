@@ -3,8 +3,6 @@
 The objects are read from the row's cells, not from the subject that the view supplies.
 """
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -3,8 +3,6 @@
 The screens come from the registry, so a new one is tested as soon as it exists. Its data goes in `filled_console.py`.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import re

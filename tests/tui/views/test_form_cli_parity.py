@@ -1,7 +1,5 @@
 """Forms can express the same changes as the CLI."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Unchanged content is not redrawn."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

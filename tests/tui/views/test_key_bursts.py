@@ -1,7 +1,5 @@
 """Keys that arrive in a burst behave as if they were pressed one at a time."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

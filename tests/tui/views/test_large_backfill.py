@@ -1,7 +1,5 @@
 """The backfill of a cluster whose active partitions are too many to read."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Changes to a production cluster are locked until its name is typed, and lock again automatically."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.lock import WriteLock

@@ -1,7 +1,5 @@
 """One plan and one confirmation for several marked rows."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator
 from dataclasses import replace
@@ -31,6 +29,7 @@ from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.views import administration
 from tests.tui.views.acls.sample_acls import RULES
+from tests.tui.views.read_stubs import stub_topic_details
 
 pytestmark = pytest.mark.slow
 
@@ -285,7 +284,7 @@ async def test_edit_shortcut_removes_the_overrides_of_all_marked_topic_configs(
         )
         return topic_details.TopicDetails({}, {}, None, tuple(configs), ())
 
-    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch_details)
+    stub_topic_details(monkeypatch, fetch_details)
     async with console(small(), cluster=stage.cluster, size=(100, 40)) as ui:
         await ui.app.dispatch.go(Location("topic", "payments", aspect="configuration"))
         await ui.until(lambda: "segment.ms" in ui.text)

@@ -1,7 +1,5 @@
 """During an outage, each screen shows the cause, then what is broken, and then what is at risk."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The tabs of a broker's page and of a group's page."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 

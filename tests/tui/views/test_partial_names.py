@@ -1,7 +1,5 @@
 """A part of a topic's or a config's name leads to the whole name."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.topics.configs import ConfigOwner

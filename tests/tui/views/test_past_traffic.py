@@ -1,7 +1,5 @@
 """Past traffic in a topic's chart, and the automatic backfill of the Overview chart and the sparklines."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any, Final

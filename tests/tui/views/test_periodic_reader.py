@@ -1,7 +1,5 @@
 """Which requests of a view count as automatic."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

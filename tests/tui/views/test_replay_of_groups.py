@@ -1,7 +1,5 @@
 """Groups, connectors and their problems in a replay, and opening a replay from a live console."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A size or disk figure that its broker has failed to update is marked wherever it is shown."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The suggestions for `is:`, and the search for non-preferred leaders."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.tui.lists.state_names import state_completions

@@ -1,7 +1,5 @@
 """Sorting, export and inapplicable keys, tested on one representative table each."""
 
-from __future__ import annotations
-
 import asyncio
 import csv
 import json

@@ -1,7 +1,5 @@
 """The tab bar: the current screen, problem badges and switching screens by digit."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Rates on the screens: display, sorting, stable order, and no redraws without traffic."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import takewhile
 from typing import Any

@@ -1,7 +1,5 @@
 """The screens that show whose traffic changed."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Table columns at several widths: titles are complete, nothing overflows, and wider windows show more."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final
 

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from textual.strip import Strip
 
 from ktui.widgets.bars.key_bar import KeyBar, arrange

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.widgets.bars.tab_bar import Tab, TabBar, arrange

@@ -1,7 +1,5 @@
 """A program for a real terminal that shows fifty sparklines. `n` adds a sample to each."""
 
-from __future__ import annotations
-
 import random
 from typing import Final
 

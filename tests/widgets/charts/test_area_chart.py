@@ -1,7 +1,5 @@
 """A curve with a scale and times, which moves by whole cells."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC
 

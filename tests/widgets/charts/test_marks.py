@@ -1,7 +1,5 @@
 """The placement of event labels on a chart."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.widgets.charts.marks import ChartEvent, EventMarker, place_labels

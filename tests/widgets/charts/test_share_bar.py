@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.widgets.charts.share_bar import share_bar

@@ -1,7 +1,5 @@
 """Skipping covered widgets yields the same frames as Textual's compositor."""
 
-from __future__ import annotations
-
 import random
 from unittest.mock import Mock
 

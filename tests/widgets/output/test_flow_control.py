@@ -1,7 +1,5 @@
 """A slow or stalled terminal gets the newest frame and does not block the application."""
 
-from __future__ import annotations
-
 import sys
 import time
 from pathlib import Path

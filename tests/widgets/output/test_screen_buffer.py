@@ -1,7 +1,5 @@
 """Screen diffs bring a terminal to the right state, whatever it showed before."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

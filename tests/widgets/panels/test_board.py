@@ -1,7 +1,5 @@
 """Panels are drawn whole, and every row of them can be reached."""
 
-from __future__ import annotations
-
 import pytest
 from textual.app import App, ComposeResult
 from textual.geometry import Region

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 from textual.events import MouseScrollDown
 from textual.pilot import Pilot

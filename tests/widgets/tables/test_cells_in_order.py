@@ -1,7 +1,5 @@
 """Rows that are built by column key."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.widgets.tables.rows import cells_in_order

@@ -1,7 +1,5 @@
 """Rows that are assembled from cached cells equal freshly built ones, and only changed cells cost work."""
 
-from __future__ import annotations
-
 import random
 from unittest.mock import Mock
 

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.widgets.text.cells import Align, TextRun, Tone, line, plain

@@ -1,7 +1,5 @@
 """The `ktui acl` commands, which list, check, create and delete ACLs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Final
 
@@ -15,6 +13,8 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.acls import reading
+lazy from ktui.tui.cli.acls.reading import check_access
 
 ONE_RESOURCE_MESSAGE: Final = (
     "Specify exactly one of --topic, --group, --transactional-id, --delegation-token, "
@@ -84,11 +84,9 @@ def list_acls(
 
     Filter by principal or resource to see only the ACLs that apply to it, including prefixed and wildcard ACLs.
     """
-    from ktui.tui.cli.acls.reading import list_acls
-
     resource = pop_resource(given)
     require_address(target)
-    run_command(lambda: list_acls(target, principal, resource, as_json=as_json, as_csv=as_csv))
+    run_command(lambda: reading.list_acls(target, principal, resource, as_json=as_json, as_csv=as_csv))
 
 
 @acl.command("check")
@@ -102,8 +100,6 @@ def check(target: ConnectionConfig, principal: str, *, host: str | None, as_json
 
     Shows which ACL decides each operation. Write PRINCIPAL with its type, e.g. User:alice.
     """
-    from ktui.tui.cli.acls.reading import check_access
-
     resource = pop_resource(given)
     if resource is None:
         raise click.UsageError(ONE_RESOURCE_MESSAGE)

@@ -1,7 +1,5 @@
 """The implementation of `ktui acl list` and `ktui acl check`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """The `ktui broker` commands, which list, diagnose and unregister brokers, check for safe stops and set log levels."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import click
@@ -16,7 +14,10 @@ from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.cli.repeated_options import StrictCommand
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.brokers import safe_to_stop
+lazy from ktui.tui.cli.brokers.listing import describe_brokers, list_brokers
 lazy from ktui.tui.cli.brokers.log_levels import handle_log_level
+lazy from ktui.tui.cli.brokers.why import diagnose_brokers
 
 
 @click.group(cls=CommandGroup)
@@ -35,8 +36,6 @@ def _list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> N
     Includes brokers that are down but have replicas, and exits 0 even then. For a health check, use 'ktui status'.
     For KRaft controllers, use 'ktui quorum describe'.
     """
-    from ktui.tui.cli.brokers.listing import list_brokers
-
     require_address(target)
     run_command(lambda: list_brokers(target, as_json=as_json, as_csv=as_csv))
 
@@ -47,8 +46,6 @@ def _list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> N
 @connection_options
 def _describe_brokers(target: ConnectionConfig, ids: tuple[int, ...], *, as_json: bool) -> None:
     """Show a broker's state, replicas and log directories."""
-    from ktui.tui.cli.brokers.listing import describe_brokers
-
     require_address(target)
     run_command(lambda: describe_brokers(target, ids, as_json=as_json))
 
@@ -141,12 +138,12 @@ def check_safe_to_stop(
 
     Alias: ktui broker may-stop
     """
-    from ktui.tui.cli.brokers.safe_to_stop import check_safe_to_stop
-
     require_address(target)
     target = replace(target, limits=target.limits.with_accepted_outages(accepted_topics))
     run_command(
-        lambda: check_safe_to_stop(target, ids, rack=rack, margin=margin, wait_s=wait_s, as_json=as_json)
+        lambda: safe_to_stop.check_safe_to_stop(
+            target, ids, rack=rack, margin=margin, wait_s=wait_s, as_json=as_json
+        )
     )
 
 
@@ -177,7 +174,5 @@ def why(
 
     Exits 1 if a broker is slow, or else 2 if a broker could not be measured.
     """
-    from ktui.tui.cli.brokers.why import diagnose_brokers
-
     target = with_metrics(require_address(target), broker_metrics)
     run_command(lambda: diagnose_brokers(target, broker_id, duration_s=duration_s, as_json=as_json))

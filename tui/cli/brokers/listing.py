@@ -1,7 +1,5 @@
 """The implementation of `ktui broker list` and `ktui broker describe`, which add disk figures to those of `status`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from ktui.adapters.client.connections.blocking.policy import Role

@@ -1,7 +1,5 @@
 """The implementation of `ktui broker log-level`."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Formats the result of `ktui broker safe-to-stop` as text or JSON."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The implementation of `ktui broker why`, which measures the brokers' latency and names the slow ones."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final

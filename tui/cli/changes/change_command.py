@@ -1,12 +1,10 @@
 """Builds the command for a change operation, generating its options from the operation's fields."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any, ClassVar, Final
+from typing import Any, ClassVar, Final
 
 import click
 
@@ -17,12 +15,24 @@ from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.option_values import input_file
 from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.operation import Operation
-    from ktui.adapters.client.connections.config import ConnectionConfig
-    from ktui.adapters.common.parsing.fields import AnyField, Field
-    from ktui.adapters.common.secret import Secret
+lazy from ktui.adapters.changes.operation import Operation
+lazy from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.common.parsing.fields import (
+    AnyField,
+    Field,
+    FieldError,
+    FieldTimeContext,
+    OneOf,
+    parse_field_value,
+)
+lazy from ktui.adapters.common.password_hints import describe_stray_whitespace
+lazy from ktui.adapters.common.secret import Secret
+lazy from ktui.tui.cli.changes.run_change import change_cluster
+lazy from ktui.tui.cli.changes.stray_words import refuse_stray_words
+lazy from ktui.tui.cli.guesses.errors import example
+lazy from ktui.tui.profiles.secret_sources import read_secret
+lazy from ktui.tui.profiles.table import ConfigTable
 
 CONFIRMED: Final = "confirmed"
 _PREFERRED_FLAGS: Final = {("moves", "--move"): "--assignment", ("keys", "--limit"): "--quota"}
@@ -82,8 +92,6 @@ class ChangeCommand(StrictCommand):
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
         """Return the parameters, loading the operation and generating them on first use."""
         if self.callback is None:
-            from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
-
             operation = OPERATIONS_BY_NAME[self._operation]
             self.callback = connection_options(lambda target, **given: self.run(operation, target, given))
             if self.makes_changes:
@@ -108,8 +116,6 @@ class ChangeCommand(StrictCommand):
 
     def _check_words(self, ctx: click.Context, args: list[str]) -> None:
         if self._operation not in _CONFIRMED_BY_NAME:
-            from ktui.tui.cli.changes.stray_words import refuse_stray_words
-
             refuse_stray_words(self, ctx, args)
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
@@ -118,8 +124,6 @@ class ChangeCommand(StrictCommand):
         if self._load_handler:
             self._load_handler()(target, given)
             return
-        from ktui.adapters.changes.registry import operation_for
-        from ktui.tui.cli.changes.run_change import change_cluster
 
         confirmed = given.pop(CONFIRMED, None)
         validate_only = given.pop(VALIDATE_ONLY, False)
@@ -145,8 +149,6 @@ class ChangeCommand(StrictCommand):
 
 def _cli_fields(operation: Operation[Any]) -> Iterator[Field]:
     """Yield the operation's fields that appear on the command line, expanding each group of alternatives."""
-    from ktui.adapters.common.parsing.fields import OneOf
-
     for field in operation.fields:
         if isinstance(field, OneOf):
             yield from field.ways
@@ -213,8 +215,6 @@ def parse_field_values(operation: Operation[Any], given: Mapping[str, Any]) -> d
     """Parse the options into the operation's field values, as a form parses its input. Raises UsageError if any
     is invalid.
     """
-    from ktui.adapters.common.parsing.fields import FieldError, FieldTimeContext, OneOf, parse_field_value
-
     now = FieldTimeContext(lambda: round(time.time() * 1000))
     values: dict[str, Any] = {}
     try:
@@ -246,8 +246,6 @@ def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) ->
 
     Otherwise an empty shell variable would be ignored, and the command could change more than was intended.
     """
-    from ktui.adapters.common.parsing.fields import FieldError
-
     for field in _cli_fields(operation):
         value = given.get(field.name)
         if (
@@ -263,8 +261,6 @@ def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) ->
 
 def _display_name(field: AnyField) -> str:
     """Return the name that error messages use for a field: its flag, metavar or label."""
-    from ktui.adapters.common.parsing.fields import OneOf
-
     if isinstance(field, OneOf):
         return field.label
     return _PREFERRED_FLAGS.get((field.name, field.option), field.option) or field.metavar or field.label
@@ -272,8 +268,6 @@ def _display_name(field: AnyField) -> str:
 
 def _exactly_one_message(alternatives: tuple[Field, ...]) -> str:
     """Return the usage error that asks for exactly one of the alternative options."""
-    from ktui.tui.cli.guesses.errors import example
-
     *others, last = (_option_flags(field)[0] for field in alternatives)
     context = click.get_current_context(silent=True)
     shown = example(command_path(context)) if context else ""
@@ -314,8 +308,6 @@ def obtain_secret(field: Field, given: Mapping[str, Any]) -> Secret:
 
 def _warn_about_whitespace(field: Field, secret: Secret) -> Secret:
     """Print a note if the secret has whitespace that is probably accidental, and return it unchanged."""
-    from ktui.adapters.common.password_hints import describe_stray_whitespace
-
     if problem := describe_stray_whitespace(secret):
         print_note(
             f"the {field.label.lower()} {problem}, which is kept as part of it. Clients must send it too"
@@ -325,8 +317,6 @@ def _warn_about_whitespace(field: Field, secret: Secret) -> Secret:
 
 def _read_secret(field: Field, source: str, value: str) -> Secret:
     """Read a secret from one source: a file, a command or a prompt."""
-    from ktui.tui.profiles.secret_sources import read_secret
-    from ktui.tui.profiles.table import ConfigTable
 
     class OptionTable(ConfigTable):
         """A config table whose errors name the command-line option that supplied the secret."""

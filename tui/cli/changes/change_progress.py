@@ -1,20 +1,16 @@
 """Shows the progress of a long change on standard error."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
 from ktui.tui.cli.exits import print_error
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.executor import ChangeExecutor
+lazy from ktui.adapters.changes.executor import ChangeExecutor
 
 LINE_INTERVAL_S: Final = 10.0
 

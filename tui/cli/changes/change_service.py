@@ -1,19 +1,14 @@
 """Applies changes to Schema Registry or Kafka Connect, for which a cluster address is optional."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.without_cluster import create_clusterless_executor
 from ktui.tui.cli.changes.run_change import change_cluster, execute_change
 from ktui.tui.cli.options import has_address
 from ktui.tui.cli.printing import print_change_result
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.change import Change
-    from ktui.adapters.client.connections.config import ConnectionConfig
-    from ktui.adapters.connectors.worker import ConnectWorker
+lazy from ktui.adapters.changes.change import Change
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.connectors.worker import ConnectWorker
 
 
 async def change_service(

@@ -1,7 +1,5 @@
 """Prints the drawings of a plan, in colour and with Unicode symbols where the terminal has them."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Runs a change on the topics that `--match` selects: one expansion, one plan and one confirmation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import click

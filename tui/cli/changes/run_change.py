@@ -1,12 +1,9 @@
 """The steps shared by all change commands: show the plan, confirm it, apply it and report the outcome."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Change, SubjectKind
 from ktui.adapters.changes.dry_run import NO_VALIDATION, ONE_PARTITION, validate_if_possible
@@ -29,9 +26,7 @@ from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.interactive import is_interactive
 from ktui.tui.cli.printing import print_change_result, print_text
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.executor import ChangeExecutor
+lazy from ktui.adapters.changes.executor import ChangeExecutor
 
 _DRY_RUN_NOTE = "note: nothing was changed, because this is a dry run."
 _UNCONFIRMED_HARM = "Nothing was changed, because the harm was not confirmed."

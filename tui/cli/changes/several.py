@@ -1,7 +1,5 @@
 """Confirms the harms of a command that makes one change for each name, before it makes the first."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 
 from ktui.adapters.changes.batch import plan_each

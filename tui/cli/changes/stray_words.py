@@ -1,7 +1,5 @@
 """Refuses a word that was meant for an option, in a change that would take it for one more name."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from typing import Final

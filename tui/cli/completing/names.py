@@ -4,10 +4,7 @@ Whoever can join a group chooses its name, so the names have an item type of the
 releases, which would insert them unquoted, ignore that type.
 """
 
-from __future__ import annotations
-
 import os
-from typing import TYPE_CHECKING
 
 import click
 from click.core import ParameterSource
@@ -16,16 +13,13 @@ from click.shell_completion import CompletionItem
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.completion import VARIABLE, name_items
 from ktui.tui.cli.options import pop_connection_options
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.config import ConnectionConfig
-    from ktui.tui.cli.saved_names import Kind
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.tui.cli.saved_names import Kind, saved_names
+lazy from ktui.tui.cli.target import target_from_options
 
 
 def complete_names(kind: Kind, context: click.Context, begun: str) -> list[CompletionItem]:
     """Return the saved names that start with `begun`."""
-    from ktui.tui.cli.saved_names import saved_names
-
     if (target := _named_cluster(context)) is None:
         return []
     # The user must type these: a leading dash makes an option, except after `--`, and fish never escapes a tilde.
@@ -40,8 +34,6 @@ def complete_names(kind: Kind, context: click.Context, begun: str) -> list[Compl
 
 def _named_cluster(context: click.Context) -> ConnectionConfig | None:
     """Return the cluster that the command would use, without its credentials."""
-    from ktui.tui.cli.target import target_from_options
-
     if "profile" not in context.params:
         return None
     given = pop_connection_options(dict(context.find_root().params))

@@ -1,7 +1,5 @@
 """Gives the parameters that are plain strings a type that tells the shell what to complete."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from functools import partial
@@ -14,14 +12,14 @@ from click.shell_completion import CompletionItem
 from ktui.tui.cli.completing.names import complete_names
 from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.screens import SCREENS
-lazy from ktui.adapters.changes.quotas.quota_fields import LIMITS
+lazy from ktui.adapters.acls.quota_limits import LIMITS
 lazy from ktui.adapters.changes.users.credentials import MECHANISMS
 lazy from ktui.adapters.client.protocol.acl_operation import AclOperation
 lazy from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
 lazy from ktui.adapters.sandbox.releases import VERSIONS
 lazy from ktui.adapters.upgrades.levels import LEVELS
 
-_Completer = Callable[[click.Context, str], list[CompletionItem]]
+type _Completer = Callable[[click.Context, str], list[CompletionItem]]
 
 
 def _releases() -> Iterable[object]:

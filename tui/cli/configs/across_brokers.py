@@ -1,7 +1,5 @@
 """The implementation of `ktui config get` for several brokers, which it shows side by side."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 
@@ -22,7 +20,7 @@ from ktui.tui.cli.reports.report import ROWS, Column, Json, Report, csv_only
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 
-_Configs = Mapping[str, ConfigValue]
+type _Configs = Mapping[str, ConfigValue]
 
 
 async def compare_brokers(

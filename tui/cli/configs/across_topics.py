@@ -1,7 +1,5 @@
 """The implementation of `ktui config get` for several topics, which it groups by value and source."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final

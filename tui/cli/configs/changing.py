@@ -1,7 +1,5 @@
 """The implementation of `ktui config set` and `config delete` with `--match`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,10 +1,8 @@
 """The `ktui config` commands, which get, set and delete topic, broker and group configs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import click
 
@@ -17,9 +15,11 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.operation import Operation
+lazy from ktui.adapters.changes.operation import Operation
+lazy from ktui.tui.cli.configs import reading
+lazy from ktui.tui.cli.configs.across_brokers import compare_brokers
+lazy from ktui.tui.cli.configs.across_topics import show_configs_of_topics
+lazy from ktui.tui.cli.configs.changing import run_matching_change
 
 _ALL_BROKERS: Final = "*"
 
@@ -87,19 +87,15 @@ def show_configs(
         raise click.UsageError("--documentation applies to one topic, broker or group.")
     read: Callable[..., Coroutine[Any, Any, int]]
     if has_several and way == "topic":
-        from ktui.tui.cli.configs.across_topics import show_configs_of_topics
-
         read = partial(show_configs_of_topics, target, value)
     elif has_several:
-        from ktui.tui.cli.configs.across_brokers import compare_brokers
-
         read = partial(compare_brokers, target, () if _ALL_BROKERS in value else value)
     else:
-        from ktui.tui.cli.configs.reading import show_configs
-
         (owner,) = config_owners_from_field(way, value[0] if way == "broker" else value)
         may_be_key = config_keys != keys and "." in keys[0]
-        read = partial(show_configs, target, owner, is_documented=is_documented, may_be_key=may_be_key)
+        read = partial(
+            reading.show_configs, target, owner, is_documented=is_documented, may_be_key=may_be_key
+        )
     require_address(target)
     run_command(lambda: read(config_keys, is_all=is_all, as_json=as_json, as_csv=as_csv))
 
@@ -135,7 +131,6 @@ class _ConfigCommand(ChangeCommand):
         if not given["patterns"]:
             super().run(operation, target, given)
             return
-        from ktui.tui.cli.configs.changing import run_matching_change
 
         run_matching_change(operation, require_address(target), given)
 

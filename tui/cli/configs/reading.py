@@ -1,7 +1,5 @@
 """The implementation of `ktui config get` for one resource."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Applies changes to a connector. With `--json`, prints its resulting state in the format of `ktui connector list`."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from typing import Any

@@ -1,8 +1,6 @@
 """The `ktui connector` commands, which list, inspect and change Kafka Connect connectors and their offsets."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -15,9 +13,10 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.option_values import input_file
 from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.operation import Operation
+lazy from ktui.adapters.changes.operation import Operation
+lazy from ktui.tui.cli.connectors import reading
+lazy from ktui.tui.cli.connectors.changing import handle_connector_change
+lazy from ktui.tui.cli.connectors.configuring import show_offsets, validate_config_file
 
 
 @click.group(cls=CommandGroup)
@@ -36,10 +35,8 @@ def list_connectors(target: ConnectionConfig, *, connect: str | None, as_json: b
 
     If you also specify the Kafka cluster (-b or -p), the lag of sink connectors is shown.
     """
-    from ktui.tui.cli.connectors.reading import list_connectors
-
     target = with_connect(target, connect)
-    run_command(lambda: list_connectors(target, as_json=as_json, as_csv=as_csv))
+    run_command(lambda: reading.list_connectors(target, as_json=as_json, as_csv=as_csv))
 
 
 @connector.command("describe")
@@ -52,10 +49,8 @@ def describe_connector(target: ConnectionConfig, name: str, *, connect: str | No
 
     Secrets are shown as ***.
     """
-    from ktui.tui.cli.connectors.reading import describe_connector
-
     target = with_connect(target, connect)
-    run_command(lambda: describe_connector(target, name, as_json=as_json))
+    run_command(lambda: reading.describe_connector(target, name, as_json=as_json))
 
 
 @connector.command("validate")
@@ -72,8 +67,6 @@ def validate_connector(
     FILE is in Kafka Connect's JSON format or in properties format. If the Connect worker rejects the config, the
     errors are listed and the exit code is 1.
     """
-    from ktui.tui.cli.connectors.configuring import validate_config_file
-
     target = with_connect(target, connect)
     run_command(lambda: validate_config_file(target, name, file, as_json=as_json))
 
@@ -90,8 +83,6 @@ def validate_connector(
 @connection_options
 def connector_offsets(target: ConnectionConfig, name: str, *, connect: str | None, as_json: bool) -> None:
     """Show a connector's offsets."""
-    from ktui.tui.cli.connectors.configuring import show_offsets
-
     target = with_connect(target, connect)
     run_command(lambda: show_offsets(target, name, as_json=as_json))
 
@@ -101,8 +92,6 @@ class _ConnectorChangeCommand(ChangeCommand):
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         """Apply the change through the connector's worker."""
-        from ktui.tui.cli.connectors.changing import handle_connector_change
-
         handle_connector_change(operation, target, given)
 
 

@@ -1,7 +1,5 @@
 """The implementation of `ktui connector validate` and `ktui connector offsets`."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.connectors.clusters import choose_worker_for_create, create_workers, find_connector_worker

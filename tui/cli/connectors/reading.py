@@ -1,7 +1,5 @@
 """The implementation of `ktui connector list` and `ktui connector describe`."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping, Sequence
@@ -32,7 +30,7 @@ from ktui.tui.views.connectors import lines as connector_lines
 from ktui.tui.views.connectors.order import connector_severity_key
 from ktui.widgets.text.cells import plain
 
-Lags = Mapping[str, GroupDetail]
+type Lags = Mapping[str, GroupDetail]
 
 
 async def list_connectors(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:

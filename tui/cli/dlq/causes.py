@@ -1,7 +1,5 @@
 """The implementation of `ktui dlq causes`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, Final
 

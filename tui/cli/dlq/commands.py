@@ -1,7 +1,5 @@
 """The `ktui dlq` commands, which group dead letters by cause and send them back."""
 
-from __future__ import annotations
-
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -11,6 +9,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.dlq.causes import list_causes
 lazy from ktui.tui.cli.dlq.send_back import send_back
 
 
@@ -33,8 +32,6 @@ def causes(target: ConnectionConfig, topic: str, *, as_json: bool, as_csv: bool)
     Recognizes the headers written by Kafka Connect, Spring, Quarkus, Kafka Streams, share groups, Karafka,
     Watermill and MassTransit.
     """
-    from ktui.tui.cli.dlq.causes import list_causes
-
     require_address(target)
     run_command(lambda: list_causes(target, topic, as_json=as_json, as_csv=as_csv))
 

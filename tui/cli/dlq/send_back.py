@@ -1,7 +1,5 @@
 """The implementation of `ktui dlq send-back`."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from math import inf

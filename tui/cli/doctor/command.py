@@ -2,8 +2,6 @@
 permissions.
 """
 
-from __future__ import annotations
-
 import logging
 import zipfile
 from collections.abc import Callable
@@ -34,11 +32,34 @@ from ktui.tui.cli.printing import print_text
 from ktui.tui.profiles.config import config_path, read_config
 from ktui.tui.profiles.redaction import redact_config
 from ktui.tui.profiles.url_logins import redact_url_logins
+lazy from ktui.adapters.client.connections.blocking.guard import (
+    allow_retry,
+    format_brokers,
+    unanswered_brokers,
+)
+lazy from ktui.adapters.client.connections.blocking.policy import OUTAGE_ENDED
+lazy from ktui.adapters.client.connections.guarded_profiles import recognize
+lazy from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, diagnose_cluster
+lazy from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
+lazy from ktui.adapters.zookeeper.configs.route import end_outage
+lazy from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+lazy from ktui.adapters.zookeeper.connection.server_status import read_server_statuses
+lazy from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
+lazy from ktui.tui.cli.doctor.profile import mapping_lines
+lazy from ktui.tui.cli.doctor.text import (
+    finding_lines,
+    guard_lines,
+    installation_lines,
+    profile_warning_lines,
+)
+lazy from ktui.tui.cli.doctor.topics import check_topics
+lazy from ktui.tui.cli.guarded_clusters import for_health_check
+lazy from ktui.tui.cli.property_report import property_lines
 
 MAX_BUNDLE_LOG_BYTES: Final = 200_000
 """The maximum number of bytes from the end of the log to include in a bundle."""
 
-LinePrinter = Callable[[str], None]
+type LinePrinter = Callable[[str], None]
 
 
 class _DoctorCommand(CliCommand):
@@ -82,9 +103,6 @@ def doctor(target: ConnectionConfig, *, bundle: Path | None, retry_zookeeper: bo
 
 async def _run_doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zookeeper: bool) -> int:
     """Run all checks, print the results, write the bundle if requested, and return the exit code."""
-    from ktui.tui.cli.doctor.text import guard_lines, installation_lines
-    from ktui.tui.cli.property_report import property_lines
-
     printed: list[str] = []
 
     def emit(line: str) -> None:
@@ -142,11 +160,6 @@ async def _check_zookeeper(
     A target without brokers gets those registered in ZooKeeper. Raises `WrongClusterError` if the cluster ID is not
     the expected one.
     """
-    from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
-    from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-    from ktui.adapters.zookeeper.connection.server_status import read_server_statuses
-    from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
-
     ensemble = parse_ensemble(connect_string, "--zookeeper")
     config = load_target_zk_config(target)
     protocol = str(target.security_for_brokers().protocol)
@@ -179,13 +192,6 @@ async def _check_brokers(
     """Check the broker connections, the permissions and the internal topics, print the findings and return the
     exit code.
     """
-    from ktui.adapters.client.connections.guarded_profiles import recognize
-    from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, diagnose_cluster
-    from ktui.tui.cli.doctor.profile import mapping_lines
-    from ktui.tui.cli.doctor.text import finding_lines, profile_warning_lines
-    from ktui.tui.cli.doctor.topics import check_topics
-    from ktui.tui.cli.guarded_clusters import for_health_check
-
     findings = []
     async for finding in diagnose_cluster(target, cluster_id):
         findings.append(finding)
@@ -215,12 +221,6 @@ def _report_withheld(cluster_id: str, emit: LinePrinter, *, retry: bool) -> None
     """Print the brokers from which requests that need ZooKeeper are withheld. With `retry`, allow those
     requests again.
     """
-    from ktui.adapters.client.connections.blocking.guard import (
-        allow_retry,
-        format_brokers,
-        unanswered_brokers,
-    )
-
     if retry:
         emit(f"  {'retry':<10} {allow_retry(cluster_id)}")
     elif brokers := unanswered_brokers(cluster_id):
@@ -231,9 +231,6 @@ def _report_withheld(cluster_id: str, emit: LinePrinter, *, retry: bool) -> None
 
 
 def _end_outage(cluster_id: str, emit: LinePrinter) -> None:
-    from ktui.adapters.client.connections.blocking.policy import OUTAGE_ENDED
-    from ktui.adapters.zookeeper.configs.route import end_outage
-
     if end_outage(cluster_id):
         emit(f"  {'retry':<10} {OUTAGE_ENDED}")
 

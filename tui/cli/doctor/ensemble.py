@@ -1,17 +1,13 @@
 """The check of `ktui doctor` that says whether the brokers' ZooKeeper ensemble is readable without `-z`."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.connections.blocking.policy import OUTAGE_ENDED, Reach, how_to_end_wait
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.config_readers import ConfigReaders
-
-if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
+lazy from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
 
 _LABEL: Final = "  zookeeper "
 _INDENT: Final = " " * len(_LABEL)

@@ -1,7 +1,5 @@
 """Writes the one profile that maps every advertised address that `ktui doctor` could not reach."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from itertools import count

@@ -1,7 +1,5 @@
 """Formats the findings of `ktui doctor` as text."""
 
-from __future__ import annotations
-
 import importlib.metadata
 import locale
 import os

@@ -1,7 +1,5 @@
 """The `ktui events` command, which streams cluster changes until interrupted, or prints earlier ones."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from functools import partial
@@ -18,6 +16,21 @@ from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.since import parse_since
+lazy from ktui.adapters.client.connections.blocking.policy import Role
+lazy from ktui.adapters.events.past.model import PastQuery
+lazy from ktui.adapters.live.oneshot import open_cluster, require_topics
+lazy from ktui.adapters.live.past_events import read_past, with_epoch_hint
+lazy from ktui.adapters.polling.scope import WHOLE_CLUSTER
+lazy from ktui.tui.cli.console import primary_address
+lazy from ktui.tui.cli.events.lines import (
+    MAX_LINES_PER_WRITE,
+    GroupedEventPrinter,
+    JsonEventPrinter,
+    past_json_lines,
+    past_text_lines,
+)
+lazy from ktui.tui.console.recordings import read_recorded_events
+lazy from ktui.tui.text.past_events import full_history_advice
 
 _RECORDING_CPU_S: Final = 30.0
 """More than a console spends on a recording, because the user is waiting for this result."""
@@ -52,15 +65,6 @@ def events(target: ConnectionConfig, *, since: str | None, connect: str | None, 
 
 async def _print_past(target: ConnectionConfig, since: float, *, as_json: bool) -> int:
     """Print the events since a time. The exit code is 0 even with gaps, because the first line states them."""
-    from ktui.adapters.events.past.model import PastQuery
-    from ktui.adapters.live.oneshot import open_cluster, require_topics
-    from ktui.adapters.live.past_events import read_past, with_epoch_hint
-    from ktui.adapters.polling.scope import WHOLE_CLUSTER
-    from ktui.tui.cli.console import primary_address
-    from ktui.tui.cli.events.lines import MAX_LINES_PER_WRITE, past_json_lines, past_text_lines
-    from ktui.tui.console.recordings import read_recorded_events
-    from ktui.tui.text.past_events import full_history_advice
-
     read_recorded = partial(read_recorded_events, target.name or primary_address(target))
     async with open_cluster(target, with_timeline=False, scope=WHOLE_CLUSTER) as cluster:
         snapshot = require_topics(await cluster.snapshot())
@@ -78,10 +82,6 @@ async def _print_past(target: ConnectionConfig, since: float, *, as_json: bool) 
 
 async def _stream_events(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print cluster events until the command is interrupted or standard output is closed."""
-    from ktui.adapters.client.connections.blocking.policy import Role
-    from ktui.adapters.live.oneshot import open_cluster
-    from ktui.tui.cli.events.lines import GroupedEventPrinter, JsonEventPrinter
-
     async with open_cluster(
         target, with_settings=True, with_connectors=True, follows_replacement=True, role=Role.STATUS
     ) as cluster:

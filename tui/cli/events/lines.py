@@ -1,7 +1,5 @@
 """Formats the output of `ktui events`, as one JSON line per entry or one text line per event group."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Iterator

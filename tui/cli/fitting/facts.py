@@ -1,7 +1,5 @@
 """Lines up the `subject   old → new` rows of a plan on a terminal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final, TextIO
 

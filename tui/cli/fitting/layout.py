@@ -1,7 +1,5 @@
 """Decides where each column of a table goes on a terminal. No value is ever cut."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import groupby

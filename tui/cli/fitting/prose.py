@@ -3,8 +3,6 @@
 Half of a pasted command would run without its other options, so the terminal is left to wrap one that is too long.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final
@@ -12,6 +10,7 @@ from typing import Final
 import click
 
 from ktui.adapters.common.suggestions import split_commands
+lazy from ktui.widgets.text.fitting import text_width
 
 _QUOTED: Final = r"""`[^`]*+`|"[^"]*+"|(?<!\w)'[^']*+'"""
 _SPACED_PATH: Final = r"(?<![^ ])~?/[^ ]++(?<![.,:;])(?> [^ /]++/[^ ]*+)++"
@@ -26,7 +25,6 @@ def printed_width(text: str) -> int:
     text = click.unstyle(text) if "\x1b" in text else text
     if text.isascii():
         return len(text)
-    from ktui.widgets.text.fitting import text_width  # Importing Rich would delay every error message.
 
     return text_width(text)
 

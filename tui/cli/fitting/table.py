@@ -1,7 +1,5 @@
 """Prints a table by its `Layout`. A cell that overflows pushes the rest of its row to the next line, as in `df`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

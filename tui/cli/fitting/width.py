@@ -1,7 +1,5 @@
 """The width that output must fit. This module imports nothing heavy, because every error message uses it."""
 
-from __future__ import annotations
-
 import os
 import sys
 from typing import Final, TextIO

@@ -1,7 +1,5 @@
 """The implementation of `ktui group reset`, which previews, applies and exports offset resets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
 from functools import partial

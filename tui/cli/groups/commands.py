@@ -1,7 +1,5 @@
 """The `ktui group` commands, which list, describe, diagnose, reset and delete consumer groups."""
 
-from __future__ import annotations
-
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -12,8 +10,11 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.groups import listing, reading
 lazy from ktui.tui.cli.groups.changing import run_reset_command
 lazy from ktui.tui.cli.groups.deleting import run_delete_command
+lazy from ktui.tui.cli.groups.history import parse_since, show_history
+lazy from ktui.tui.cli.groups.why import diagnose_group
 
 
 @click.group(cls=CommandGroup)
@@ -41,10 +42,10 @@ def list_groups(
     A PATTERN selects groups by name, and can contain the wildcards * and ?. Only groups that you are authorized to
     describe are listed.
     """
-    from ktui.tui.cli.groups.listing import list_groups
-
     require_address(target)
-    run_command(lambda: list_groups(target, patterns, with_lag=with_lag, as_json=as_json, as_csv=as_csv))
+    run_command(
+        lambda: listing.list_groups(target, patterns, with_lag=with_lag, as_json=as_json, as_csv=as_csv)
+    )
 
 
 @group.command("describe")
@@ -64,10 +65,8 @@ def describe_groups(
     target: ConnectionConfig, groups: tuple[str, ...], *, over_s: float | None, as_json: bool
 ) -> None:
     """Show a group's members, assignments, offsets and lag."""
-    from ktui.tui.cli.groups.reading import describe_groups
-
     require_address(target)
-    run_command(lambda: describe_groups(target, groups, over_s=over_s, as_json=as_json))
+    run_command(lambda: reading.describe_groups(target, groups, over_s=over_s, as_json=as_json))
 
 
 @group.command("why")
@@ -87,8 +86,6 @@ def why(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: b
 
     Shows why the group is lagging, when the lag started, and the evidence for each cause.
     """
-    from ktui.tui.cli.groups.why import diagnose_group
-
     require_address(target)
     run_command(lambda: diagnose_group(target, name, most_s=most_s, as_json=as_json))
 
@@ -111,8 +108,6 @@ def history(target: ConnectionConfig, name: str, *, since: str, as_json: bool) -
     The history comes from the group's partition of __consumer_offsets, so it includes times when ktui was not
     running. Requires Read on that topic.
     """
-    from ktui.tui.cli.groups.history import parse_since, show_history
-
     require_address(target)
     since_ms = parse_since(since)
     run_command(lambda: show_history(target, name, since_ms, as_json=as_json))

@@ -1,7 +1,5 @@
 """The implementation of `ktui group delete`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

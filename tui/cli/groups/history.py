@@ -1,7 +1,5 @@
 """The implementation of `ktui group history`."""
 
-from __future__ import annotations
-
 import shutil
 import time
 from collections.abc import Iterator
@@ -31,7 +29,7 @@ from ktui.tui.views.groups.history.lag_chart import LagChartSize
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Line
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 _CHART_ROWS: Final = 10
 _MAX_WIDTH: Final = 100
 

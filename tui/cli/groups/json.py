@@ -1,7 +1,5 @@
 """Builds the JSON output of `ktui group list` and `ktui group describe`. Unknown or unrequested values are null."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -9,7 +7,7 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, Member
 from ktui.tui.cli.status.json import fault_documents
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 
 def list_row_document(group: GroupListing, detail: GroupDetail | None) -> Json:

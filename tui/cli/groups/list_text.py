@@ -1,7 +1,5 @@
 """The columns of `ktui group list`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from ktui.adapters.acls.model import quote_if_padded

@@ -1,7 +1,5 @@
 """The implementation of `ktui group list`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from ktui.adapters.client.client import LinkPool
@@ -25,6 +23,9 @@ from ktui.tui.cli.saved_names import save_names
 from ktui.tui.cli.selection import report_unmatched, unmatched_errors
 from ktui.tui.cli.status.json import fault_documents
 from ktui.tui.text.internal_topics import no_groups_reason
+lazy from ktui.adapters.client.client import KafkaClient
+lazy from ktui.adapters.groups.oneshot import GroupReader
+lazy from ktui.adapters.mirror.checkpoints import mark_standby_groups
 
 
 async def list_groups(
@@ -103,10 +104,6 @@ async def _fetch_groups_with_lag(
     patterns: Sequence[str],
 ) -> tuple[list[GroupListing], Mapping[str, GroupDetail], GroupLister]:
     """Return all groups, the details and lag of those that match, and the reader with its failures."""
-    from ktui.adapters.client.client import KafkaClient
-    from ktui.adapters.groups.oneshot import GroupReader
-    from ktui.adapters.mirror.checkpoints import mark_standby_groups
-
     reader = GroupReader(pool, snapshot, timeout_s=timeout_s, prefetch=prefetch)
     groups = await _fetch_groups(reader)
     selected, _ = _select_groups(groups, patterns)

@@ -1,7 +1,5 @@
 """Opens a cluster for the commands that list or describe groups."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 

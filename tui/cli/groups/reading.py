@@ -1,7 +1,5 @@
 """The implementation of `ktui group describe`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from ktui.adapters.client.client import KafkaClient
@@ -23,6 +21,7 @@ from ktui.tui.cli.groups.text import describe_lines
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.text.internal_topics import no_groups_reason
+lazy from ktui.tui.cli.missing_names import missing_messages
 
 
 async def describe_groups(
@@ -84,8 +83,6 @@ def _unlisted_messages(names: Iterable[str], listed: ListedGroups) -> Iterator[s
 def _print_absent(absent: Sequence[str], known: Sequence[str], reason: str | None) -> None:
     """Print an error for each group that does not exist, and the reason if no group can exist."""
     if absent:
-        from ktui.tui.cli.missing_names import missing_messages
-
         for message in missing_messages("Group", absent, known):
             print_error(message)
     if reason is not None:

@@ -1,7 +1,5 @@
 """The tables of `ktui group describe` on a terminal, where a letter stands for each member's long name."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import count, product
 from string import ascii_uppercase
@@ -17,7 +15,7 @@ from ktui.tui.views.groups import group_rows
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, plain
 
-_Table = dict[str, list[str]]
+type _Table = dict[str, list[str]]
 _NUMBERS = [
     column.title
     for column in (*group_rows.PARTITION_COLUMNS, *group_rows.MEMBER_COLUMNS)

@@ -1,7 +1,5 @@
 """Formats the output of `ktui group describe` as text."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final

@@ -2,8 +2,6 @@
 it lags.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -37,7 +35,7 @@ from ktui.tui.views.groups.why.explanations import (
     without_masked_keys,
 )
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 
 async def diagnose_group(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> int:

@@ -1,7 +1,5 @@
 """Works out which command a command line means, if its first words are not one of ktui's commands."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from difflib import get_close_matches

@@ -1,7 +1,5 @@
 """Adds to a usage error what the user probably meant, or nothing if nothing is close."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from difflib import get_close_matches
@@ -14,6 +12,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.examples import EXAMPLES
 from ktui.tui.cli.option_help import with_limits_in_words
 from ktui.tui.cli.suggestions import GUARD_OPTIONS
+lazy from ktui.tui.profiles.config import read_config
 
 _ADDRESS: Final = re.compile(r"localhost|[\d.]{7,15}|\S{1,255}:\d{3,5}")
 _OPTION_SIMILARITY: Final = 0.7
@@ -83,8 +82,6 @@ def address_hint(word: str) -> str | None:
 
 def is_profile(name: str) -> bool:
     """Return whether `config.toml` can be read and has this profile."""
-    from ktui.tui.profiles.config import read_config
-
     try:
         return name in read_config().profiles
     except ConfigError:

@@ -1,7 +1,5 @@
 """The flags of other tools that mean the same in every command. `kafka_flags.py` applies them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Mapping
 from typing import Final

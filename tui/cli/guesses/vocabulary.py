@@ -1,7 +1,5 @@
 """The words of gh, kubectl, rpk, kaf, confluent and Kafka's scripts, and what they mean in ktui."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

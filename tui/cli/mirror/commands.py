@@ -1,7 +1,5 @@
 """The `ktui mirror` commands, which only read."""
 
-from __future__ import annotations
-
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -11,6 +9,7 @@ from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.repeated_options import StrictCommand
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 from ktui.tui.cli.two_clusters import resolve_clusters, source_and_target_options
+lazy from ktui.tui.cli.mirror.status import show_status
 
 
 @click.group(cls=CommandGroup)
@@ -34,7 +33,5 @@ def status(
     Exits 1 if a flow has stopped, has a failed task or has lost records, 2 if a check could not run or there is no
     flow, and otherwise 0.
     """
-    from ktui.tui.cli.mirror.status import show_status
-
     clusters = resolve_clusters(target, source_profile, target_profile)
     run_command(lambda: show_status(*clusters, as_json=as_json))

@@ -1,7 +1,5 @@
 """The implementation of `ktui mirror status`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import AsyncExitStack
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The implementation of `ktui partition balance`."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from dataclasses import replace

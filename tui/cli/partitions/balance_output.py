@@ -1,7 +1,5 @@
 """Prints the plan of a balance as text or JSON, and saves it as a reassignment file."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Shows the progress of planning and running a balance on standard error."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import threading

@@ -1,7 +1,5 @@
 """The `ktui partition` commands, which list partitions, elect leaders, balance disks and manage reassignments."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 import click
@@ -15,8 +13,13 @@ from ktui.tui.cli.options import connection_options, dry_run_option, require_add
 from ktui.tui.cli.repeated_options import StrictCommand
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 from ktui.tui.cli.reports.sort_option import sort_option
+lazy from ktui.tui.cli.change_report import current_report
+lazy from ktui.tui.cli.partitions import reading
 lazy from ktui.tui.cli.partitions.balance import handle_balance
+lazy from ktui.tui.cli.partitions.changing import clear_throttle as clear
 lazy from ktui.tui.cli.partitions.changing import handle_cancel, handle_elect, handle_reassign
+lazy from ktui.tui.cli.partitions.listing import PartitionFilter, list_partitions
+lazy from ktui.tui.text.partition_states import STATE_TEXTS
 
 _STATES: Final = (
     "offline", "under-min-isr", "stalled", "not-responding", "at-min-isr", "under-replicated", "reassigning",
@@ -29,8 +32,6 @@ class _StateChoice(click.Choice):  # type: ignore[type-arg]
     """A state by its name, or as the table prints it, such as `at min ISR`."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        from ktui.tui.text.partition_states import STATE_TEXTS
-
         printed = {run.text.lower(): state.value for state, run in STATE_TEXTS.items()}
         return super().convert(printed.get(value.lower(), value), param, ctx)
 
@@ -89,8 +90,6 @@ def _list_partitions(
     A TOPIC can contain the wildcards * and ?. A partition must match all of the filters. For offsets, use 'ktui topic
     describe'.
     """
-    from ktui.tui.cli.partitions.listing import PartitionFilter, list_partitions
-
     require_address(target)
     sets = (frozenset(given[name]) for name in ("brokers", "leaders", "states"))
     wanted = PartitionFilter((*given["names"], *given["topics"]), *sets)
@@ -213,16 +212,14 @@ def show_reassignments(
     target: ConnectionConfig, *, clear_throttle: bool, as_json: bool, as_csv: bool
 ) -> None:
     """Show the progress of running reassignments."""
-    from ktui.tui.cli.change_report import current_report
-    from ktui.tui.cli.partitions.changing import clear_throttle as clear
-    from ktui.tui.cli.partitions.reading import show_reassignments
-
     if clear_throttle and as_json:
         current_report().use_json()
     require_address(target)
     run_command(
         lambda: (
-            clear(target) if clear_throttle else show_reassignments(target, as_json=as_json, as_csv=as_csv)
+            clear(target)
+            if clear_throttle
+            else reading.show_reassignments(target, as_json=as_json, as_csv=as_csv)
         )
     )
 

@@ -1,7 +1,5 @@
 """The implementation of `ktui partition list`, which unpacks each partition only when it is printed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache, partial
@@ -38,6 +36,7 @@ from ktui.tui.cli.topics.json import list_envelope
 from ktui.tui.cli.topics.snapshot import frozen_notes, state_gaps
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
+lazy from ktui.tui.cli.reports import sorting
 
 _SIZE_FIELD: Final = "size_bytes"
 _SIZE_WIDTH: Final = len("1023Mi")
@@ -65,8 +64,6 @@ async def list_partitions(
     """Print the partitions that match, by topic and index unless `sort` names a column, and return the exit code."""
     order = None
     if sort is not None:
-        from ktui.tui.cli.reports import sorting
-
         order = sorting.parse_sort_order(sort, _columns((), lambda row: None))
         with_sizes |= order.field == _SIZE_FIELD
     async with open_cluster(

@@ -1,7 +1,5 @@
 """The implementation of `ktui partition reassignments`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """The implementation of `ktui partition elect --unclean`."""
 
-from __future__ import annotations
-
 from typing import Any, NoReturn
 
 import click

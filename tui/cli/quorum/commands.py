@@ -1,7 +1,5 @@
 """The `ktui quorum` commands, which describe the KRaft quorum and change its voters."""
 
-from __future__ import annotations
-
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -11,6 +9,7 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 lazy from ktui.tui.cli.quorum.changing import handle_add, handle_remove
+lazy from ktui.tui.cli.quorum.reading import describe_quorum
 
 
 @click.group(cls=CommandGroup)
@@ -26,8 +25,6 @@ def describe(target: ConnectionConfig, *, as_json: bool) -> None:
 
     A controller that has a new disk is listed twice, followed by the commands that make it a voter again.
     """
-    from ktui.tui.cli.quorum.reading import describe_quorum
-
     require_address(target)
     run_command(lambda: describe_quorum(target, as_json=as_json))
 

@@ -1,7 +1,5 @@
 """The implementation of `ktui quorum describe`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from ktui.adapters.changes.quorum.voter_operation import STATIC_QUORUM

@@ -1,7 +1,5 @@
 """The `ktui quota` commands, which list, set and delete client quotas."""
 
-from __future__ import annotations
-
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -11,6 +9,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.quotas import reading
 
 
 @click.group(cls=CommandGroup)
@@ -25,10 +24,8 @@ def quota() -> None:
 @connection_options
 def list_quotas(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> None:
     """List the quotas of users, client IDs and IP addresses."""
-    from ktui.tui.cli.quotas.reading import list_quotas
-
     require_address(target)
-    run_command(lambda: list_quotas(target, as_json=as_json, as_csv=as_csv))
+    run_command(lambda: reading.list_quotas(target, as_json=as_json, as_csv=as_csv))
 
 
 quota.add_command(

@@ -1,7 +1,5 @@
 """The implementation of `ktui quota list`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, Final
 

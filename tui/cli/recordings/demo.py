@@ -1,7 +1,5 @@
 """The `ktui demo` command, which replays a bundled recording of an incident and needs no cluster or download."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +11,9 @@ from ktui.tui.cli.log_options import log_options
 from ktui.tui.cli.options import ascii_option
 from ktui.tui.cli.param_types import Speed
 from ktui.tui.cli.screens import RECORDED
+lazy from ktui.adapters import recordings
+lazy from ktui.adapters.recordings.recording import Recording
+lazy from ktui.tui.cli.recordings.replay import play
 
 
 @click.command(cls=CliCommand)
@@ -34,9 +35,6 @@ def demo(**given: Any) -> int:
     repeats until you quit. Without a terminal, ktui prints the final cluster status instead.
     """
     start_log(given["log_file"], given["log_level"])
-    from ktui.adapters import recordings
-    from ktui.adapters.recordings.recording import Recording
-    from ktui.tui.cli.recordings.replay import play
 
     path = Path(recordings.__file__).with_name("demo.ktui")
     return play(Recording(path), given, is_demo=True)

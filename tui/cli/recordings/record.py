@@ -1,12 +1,10 @@
 """The `ktui record` command, which records the cluster state that the console shows to a file or a directory."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import time
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import click
 
@@ -23,10 +21,12 @@ from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.text.labels import MODE_LABELS
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.recordings.recorder import RecorderProgress
-    from ktui.adapters.recordings.writer import RecordingStore
+lazy from ktui.adapters.recordings.directories.locations import cluster_directory
+lazy from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
+lazy from ktui.adapters.recordings.recorder import RecorderProgress
+lazy from ktui.adapters.recordings.session import recording_session
+lazy from ktui.adapters.recordings.writer import RecordingFile, RecordingStore
+lazy from ktui.tui.cli.console import primary_address
 
 REPORT_INTERVAL_S: Final = 3_600.0
 MIN_SIZE_BYTES: Final = 1_000_000
@@ -90,8 +90,6 @@ def record(
     To record for weeks, specify DIR/. ktui then starts a new file every hour, in a subdirectory named after the
     cluster. Open these recordings in the console with :earlier.
     """
-    from ktui.tui.cli.console import primary_address
-
     require_address(target)
     target = with_connect(target, connect)
     name = target.name or primary_address(target)
@@ -106,10 +104,6 @@ def _create_store(
 
     Raises UsageError if `--keep` is used with a file.
     """
-    from ktui.adapters.recordings.directories.locations import cluster_directory
-    from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
-    from ktui.adapters.recordings.writer import RecordingFile
-
     if destination.endswith(os.sep) or os.path.isdir(destination):  # noqa: PTH112 - "" is not a folder
         defaults = RecordingRetention()
         return RecordingDirectory(
@@ -128,8 +122,6 @@ async def _run_recording(
     target: ConnectionConfig, store: RecordingStore, name: str, for_s: float | None
 ) -> int:
     """Record the cluster until `for_s` has passed or the command is interrupted, and print progress."""
-    from ktui.adapters.recordings.session import recording_session
-
     started = time.monotonic()
     reporter = _RecordingReporter(store)
     try:

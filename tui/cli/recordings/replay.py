@@ -1,9 +1,7 @@
 """The `ktui replay` command, which plays a recording or a KRaft metadata log directory in the console."""
 
-from __future__ import annotations
-
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import click
 
@@ -18,11 +16,27 @@ from ktui.tui.cli.printing import print_text
 from ktui.tui.cli.screens import RECORDED
 from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import detect_charset
-
-if TYPE_CHECKING:
-    from ktui.adapters.recordings.player import Player
-    from ktui.adapters.recordings.tape import Tape
-    from ktui.tui.text.times import TimeFormatter
+lazy from ktui.adapters.live.problem_detector import ProblemDetector
+lazy from ktui.adapters.recordings.derived.codec import UNREADABLE
+lazy from ktui.adapters.recordings.directories.tape import open_directory_tape
+lazy from ktui.adapters.recordings.metadata_tape import MetadataLogTape
+lazy from ktui.adapters.recordings.playback_status import PlaybackStatus
+lazy from ktui.adapters.recordings.player import Player
+lazy from ktui.adapters.recordings.recording import Recording
+lazy from ktui.adapters.recordings.replay_feed import ReplayFeed
+lazy from ktui.adapters.recordings.tape import Tape
+lazy from ktui.tui.application.app import KtuiApp
+lazy from ktui.tui.cli.console import exit_console
+lazy from ktui.tui.cli.status.check import health_exit_code
+lazy from ktui.tui.cli.status.problems import problem_list_lines
+lazy from ktui.tui.cli.status.text import status_lines
+lazy from ktui.tui.console.settings import ConsoleSettings
+lazy from ktui.tui.profiles.config import read_config
+lazy from ktui.tui.text.formats import age
+lazy from ktui.tui.text.replay import out_of_range_message, parse_seek_target
+lazy from ktui.tui.text.times import TimeFormatter
+lazy from ktui.tui.themes.palettes import resolve_appearance
+lazy from ktui.tui.tty.splash import first_frame
 
 MAX_TEXT_PROBLEMS: Final = 20
 LEAD_S: Final = 4.0
@@ -91,14 +105,9 @@ def replay(path: Path | None, directory: Path | None, **given: Any) -> int:
 def _open_tape(path: Path | None, directory: Path | None) -> Tape:
     """Open the source to replay: a recording file, a directory of recordings or a metadata log directory."""
     if path is not None and path.is_dir():
-        from ktui.adapters.recordings.directories.tape import open_directory_tape
-
         return open_directory_tape(path)
     if path is not None:
-        from ktui.adapters.recordings.recording import Recording
-
         return Recording(path)
-    from ktui.adapters.recordings.metadata_tape import MetadataLogTape
 
     assert directory is not None
     return MetadataLogTape(directory)
@@ -117,8 +126,6 @@ def play(
     A demo starts shortly before its first problem, and returns there when it ends. A metadata log starts at its
     first broker.
     """
-    from ktui.adapters.recordings.player import Player
-
     player = Player(tape)
     if terminal.unsupported_terminal_reason() is not None:
         return _print_recorded_status(player, given)
@@ -140,14 +147,6 @@ def seek_before_first_problem(player: Player) -> None:
 
 def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
     """Print the cluster status at `--from` or at the end of the recording, and return the exit code."""
-    from ktui.adapters.live.problem_detector import ProblemDetector
-    from ktui.adapters.recordings.derived.codec import UNREADABLE
-    from ktui.tui.cli.status.check import health_exit_code
-    from ktui.tui.cli.status.problems import problem_list_lines
-    from ktui.tui.cli.status.text import status_lines
-    from ktui.tui.text.formats import age
-    from ktui.tui.text.times import TimeFormatter
-
     tape = player.tape
     times = TimeFormatter(is_utc=True)
     range_note = _seek_to_start(player, given, times, otherwise=tape.ends_at, with_past=True)
@@ -203,8 +202,6 @@ def _seek_to_start(
     if text is None:
         player.seek(otherwise, with_past=with_past)
         return ""
-    from ktui.adapters.recordings.playback_status import PlaybackStatus
-    from ktui.tui.text.replay import out_of_range_message, parse_seek_target
 
     tape = player.tape
     counted_from = tape.begins_at if text.strip().startswith("+") else tape.ends_at
@@ -219,22 +216,12 @@ def _seek_to_start(
 
 def _run_replay_console(player: Player, given: dict[str, Any], *, is_demo: bool, greeting: str) -> int:
     """Run the console on the player until the user quits, then exit the process."""
-    from ktui.tui.cli.console import exit_console
-    from ktui.tui.profiles.config import read_config
-    from ktui.tui.text.times import TimeFormatter
-    from ktui.tui.tty.splash import first_frame
-
     config = read_config()
     times = TimeFormatter(bool(given.get("utc")) or config.uses_utc)
     range_note = _seek_to_start(player, given, times, otherwise=player.at, with_past=False)
     terminal.prepare()
     terminal.tune_for_responsiveness()
     with first_frame(player.tape.name, "loading…", detect_charset(config.wants_ascii)):
-        from ktui.adapters.recordings.replay_feed import ReplayFeed
-        from ktui.tui.application.app import KtuiApp
-        from ktui.tui.console.settings import ConsoleSettings
-        from ktui.tui.themes.palettes import resolve_appearance
-
         is_running = not given.get("paused")
         feed = ReplayFeed(
             player,

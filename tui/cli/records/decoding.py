@@ -1,7 +1,5 @@
 """Creates the record decoder for a command."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.data_formats import (
     TEXT_FORMATS,

@@ -1,7 +1,5 @@
 """Keeps the screen in step with an edited line, also where the line spans several rows."""
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Callable, Sequence
 

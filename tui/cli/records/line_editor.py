@@ -1,7 +1,5 @@
 """Line editing for typed records. Unlike canonical mode and readline, it keeps pasted text of any length exact."""
 
-from __future__ import annotations
-
 import re
 import termios
 from codecs import getincrementaldecoder

@@ -1,7 +1,5 @@
 """The `ktui produce` command, which writes lines from standard input to a topic as records."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from functools import partial
@@ -15,6 +13,8 @@ from ktui.adapters.records.writing.lines import JsonLineParser, LineParser, Text
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, parse_field_values
 from ktui.tui.cli.exits import print_note, run_command
 from ktui.tui.cli.records.registry_options import RegistryOptions
+lazy from ktui.adapters.changes.operations.produce import ProduceOperation
+lazy from ktui.tui.cli.records.produce_runner import produce_lines
 
 produce = ChangeCommand(
     "produce",
@@ -42,9 +42,6 @@ produce = ChangeCommand(
 
 def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui produce` with the parsed options, and exit the process."""
-    from ktui.adapters.changes.operations.produce import ProduceOperation
-    from ktui.tui.cli.records.produce_runner import produce_lines
-
     values = parse_field_values(ProduceOperation(), given)
     topic, largest, url, message, in_headers = map(
         values.pop, ("topic", "largest_record", "schema_registry", "message", "names_in_headers")

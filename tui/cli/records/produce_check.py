@@ -1,7 +1,5 @@
 """Finds the input lines that `ktui produce` would turn into malformed records, and asks about harms."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
@@ -22,7 +20,7 @@ from ktui.tui.cli.exits import print_error
 from ktui.tui.cli.records.terminal_input import TerminalInput
 from ktui.tui.text.sanitise import safe
 
-CheckedItem = NewRecords | tuple[Harm, ...]
+type CheckedItem = NewRecords | tuple[Harm, ...]
 
 
 @dataclass

@@ -3,8 +3,6 @@
 Lines are read and parsed in batches, without blocking the event loop.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os
@@ -46,6 +44,7 @@ from ktui.tui.cli.records.produce_check import CheckedItem, ProduceCheck, ask_ab
 from ktui.tui.cli.records.registry_options import RegistryOptions
 from ktui.tui.cli.records.terminal_input import TerminalInput
 from ktui.tui.text.sanitise import safe
+lazy from ktui.adapters.client.requests.produce import load_producer_codecs
 
 _CHUNK_BYTES: Final = 1 << 20
 _SIGNAL_GRACE_S: Final = 0.001
@@ -239,7 +238,6 @@ async def _run_produce(
 async def _preload_if_distant() -> None:
     """Load the code that plans and sends records while the first connection is still being opened."""
     await asyncio.sleep(MIN_ROUND_TRIP_S)
-    from ktui.adapters.client.requests.produce import load_producer_codecs
 
     import_module("ktui.adapters.changes.executor")
     load_producer_codecs()

@@ -1,7 +1,5 @@
 """The Schema Registry options of `ktui produce`."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

@@ -1,7 +1,5 @@
 """The `ktui tail` command, which reads and filters records from one or more topics, up to the end or continuously."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import replace
@@ -32,6 +30,8 @@ from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Bytes, Seconds
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.adapters.records.decoding.schemas import validate_registry_url
+lazy from ktui.tui.cli.records.tail_runner import query_topic, tail_topic
 
 _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of the conditions to --where."
 
@@ -187,12 +187,8 @@ def tail(
 
     Exits 2 if records may be missing, after waiting up to --timeout for them.
     """
-    from ktui.tui.cli.records.tail_runner import query_topic, tail_topic
-
     require_address(target)
     if schema_registry:
-        from ktui.adapters.records.decoding.schemas import validate_registry_url
-
         target = replace(target, schema_registry=validate_registry_url(schema_registry))
     spec = build_tail_spec(topic=",".join(topics), **given)
     require_one_format({"as_csv": as_csv, "as_json": as_json})

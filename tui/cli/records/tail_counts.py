@@ -1,7 +1,5 @@
 """Formats the result of `ktui tail --count` and `--count-by`."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Chooses the format of `ktui tail --fields` and `--csv`."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Builds the summary that `ktui tail --json` prints at the end."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 
@@ -11,7 +9,7 @@ from ktui.adapters.records.account import Gap
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_start import Since
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 
 def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:

@@ -1,7 +1,5 @@
 """Reports problems while `ktui tail` runs, so that an unreadable topic does not look idle or hung."""
 
-from __future__ import annotations
-
 import re
 from math import inf
 from typing import Final

@@ -3,8 +3,6 @@
 A long search reports its progress: first an estimate of its size, then how much has been read.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re
@@ -17,7 +15,7 @@ from dataclasses import replace
 from datetime import UTC
 from functools import partial
 from itertools import islice
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Final, Protocol
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.mirror_topics import is_mirror_topic
@@ -58,10 +56,12 @@ from ktui.tui.lists.search_messages import (
     describe_topic_matches,
 )
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.decoding.decoder import Decoder
-    from ktui.adapters.records.queries.runner import QueryRunner
+lazy from ktui.adapters.records.decoding.decoder import Decoder
+lazy from ktui.adapters.records.queries.runner import QueryRunner
+lazy from ktui.adapters.records.search.start import open_search
+lazy from ktui.tui.cli.records.decoding import create_decoder
+lazy from ktui.tui.cli.records.tail_counts import count_output
+lazy from ktui.tui.cli.records.tail_fields import field_formatter
 
 _INTERNAL_PATTERN: Final = re.compile(r"^(_|mm2)|heartbeat|checkpoint|internal|(^|\.)\*$")
 _POLL_INTERVAL_S: Final = 0.5
@@ -226,9 +226,6 @@ async def query_topic(
     as_csv: bool = False,
 ) -> int:
     """Print a count or the latest record of each key, and return the exit code."""
-    from ktui.adapters.records.queries.runner import QueryRunner
-    from ktui.tui.cli.records.decoding import create_decoder
-
     brokers = _begin(target, spec, as_json=as_json)
     progress = SearchProgress(is_wanted=not as_json)
     target = await settle_masks(brokers)
@@ -263,8 +260,6 @@ async def query_topic(
 
 async def _print_counts(runner: QueryRunner, *, as_json: bool, as_csv: bool) -> None:
     """Print the result if the query is a count, unless it stopped before counting anything."""
-    from ktui.tui.cli.records.tail_counts import count_output
-
     view = runner.view
     has_counted = view.counts.matched or view.stopped is StopReason.END
     error = runner.state.error
@@ -290,7 +285,6 @@ def _open_tail(
     """Return a context manager that runs a tail of one topic, or a search of several, and provides its record queue."""
     if not is_multi_topic(spec.topic):
         return stream_tail(cluster, spec)
-    from ktui.adapters.records.search.start import open_search
 
     return open_search(cluster, spec)
 
@@ -392,7 +386,6 @@ def _create_decoder(
     has_schemas = bool(target.schema_registry or target.schema_files or target.decoder_commands)
     if formats == TEXT_FORMATS and not (target.mask_rules or has_schemas or _may_be_internal(topic)):
         return None
-    from ktui.tui.cli.records.decoding import create_decoder
 
     return create_decoder(target, formats)
 
@@ -420,8 +413,6 @@ class _RecordPrinter:
     def with_fields(self, fields: Sequence[RecordField], *, as_json: bool, as_csv: bool) -> _RecordPrinter:
         """Print only these fields, if there are any. Return the printer."""
         if fields:
-            from ktui.tui.cli.records.tail_fields import field_formatter
-
             self._format_lines = field_formatter(fields, self._decoder, as_json=as_json, as_csv=as_csv)
             self._header = safe(csv_line(field.name for field in fields)) + "\n" if as_csv else ""
         return self

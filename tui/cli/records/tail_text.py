@@ -1,12 +1,10 @@
 """Formats the output of `ktui tail` as text: one line per record, and a summary at the end."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import chain
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.common.columns import join_rows, join_runs, map_distinct
 from ktui.adapters.common.data_formats import (
@@ -28,9 +26,8 @@ from ktui.tui.exports.record_lines import Lines
 from ktui.tui.lists.search_messages import SINCE_WIDTH, describe_search_scope, format_time_delta
 from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe, safe_all
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.decoding.decoder import Decoder
+lazy from ktui.adapters.records.decoding.decoder import Decoder
+lazy from ktui.widgets.text.fitting import cut, text_width
 
 MARK: Final = "▲"
 _MAX_DISPLAY_CHARS: Final = 4_000
@@ -84,8 +81,6 @@ def text_lines(
 
 def _fit_line(width: int, start: str, headers: str, value: str) -> str:
     """Cut a line to the width. Headers are cut before the value."""
-    from ktui.widgets.text.fitting import cut, text_width  # A pipe does not need Rich.
-
     if headers and (excess := text_width(f"{start}{headers}  {value}") - width) > 0:
         headers = cut(headers[:-1], max(len("  {…"), text_width(headers) - excess - 1)) + "}"
     return cut(f"{start}{headers}  {value}", width) + "\n"

@@ -1,7 +1,5 @@
 """Reads records from a terminal outside canonical mode, which cuts long lines and acts on pasted control characters."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

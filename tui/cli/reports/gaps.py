@@ -5,17 +5,15 @@ unknown, a limit that the user set, what Kafka hides by ACLs, and an optional re
 `events --since` exits 0 with any gaps, because every source has some, and its first line states them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import click
 
 from ktui.tui.cli.exits import ExitCode, print_error
-
-if TYPE_CHECKING:
-    from ktui.adapters.cluster.model import ReadFailure
+lazy from ktui.adapters.cluster.model import ReadFailure
+lazy from ktui.adapters.live.metadata_notes import METADATA_NOTES
+lazy from ktui.tui.cli.printing import print_read_failures
 
 RETRY: Final = "Run the command again"
 WAIT_FOR_TRANSACTION: Final = "Wait for the transaction with a longer --timeout"
@@ -49,10 +47,6 @@ def report_gaps(
     `faults` and `notes` are printed too, but do not affect the code. Metadata that the brokers dispute is a gap of
     every command that has closed its cluster.
     """
-    # Imported lazily: the help needs only the option.
-    from ktui.adapters.live.metadata_notes import METADATA_NOTES
-    from ktui.tui.cli.printing import print_read_failures
-
     metadata_notes = METADATA_NOTES.get()
     missing = [*gaps, *(() if metadata_notes is None else metadata_notes.pop_disputes())]
     print_read_failures(dict.fromkeys([*faults, *(gap for gap in missing if not isinstance(gap, str))]))

@@ -1,7 +1,5 @@
 """Prints a `Report` as text, JSON or CSV, and derives the exit code from its gaps."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial

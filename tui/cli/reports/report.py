@@ -1,7 +1,5 @@
 """The result of a list command and its columns, from which `printer.py` makes the text, JSON, CSV and exit code."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
 from enum import IntEnum
@@ -11,7 +9,7 @@ from typing import Any, Final
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.widgets.text.cells import TextRun
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 ROWS: Final = object()
 """The placeholder for the rows in `Report.envelope`."""

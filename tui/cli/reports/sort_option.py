@@ -1,7 +1,5 @@
 """The `--sort` option. It is apart from `sorting.py`, which takes too long to import for a help page."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import click

@@ -1,7 +1,5 @@
 """Sorts a `Report` by the column that `--sort` names."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from operator import itemgetter

@@ -1,7 +1,5 @@
 """Selects the sandbox that a command's options refer to."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path

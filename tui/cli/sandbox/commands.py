@@ -1,7 +1,5 @@
 """The `ktui sandbox` commands, which run a real cluster on this machine and inject faults into it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import fields
@@ -28,6 +26,7 @@ from ktui.tui.cli.sandbox.choice import (
 )
 from ktui.tui.cli.sandbox.prompts import offer_to_stop_orphan, print_progress, write_traffic
 from ktui.tui.cli.sandbox.text import sandbox_document, status_lines
+lazy from ktui.tui.cli.sandbox.console import run_console_on_sandbox
 
 _MODES: Final = ("kraft", "zookeeper")
 _SELECTION_OPTIONS: Final = (
@@ -144,7 +143,6 @@ def sandbox(context: click.Context, /, options: SandboxOptions) -> int | None:
     """
     if context.invoked_subcommand is not None:
         return None
-    from ktui.tui.cli.sandbox.console import run_console_on_sandbox
 
     return run_console_on_sandbox(options)
 

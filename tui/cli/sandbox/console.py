@@ -4,8 +4,6 @@ The console runs in a child process, so this process can stop the cluster howeve
 terminal is lost. If this process dies, the sandbox's guardian stops the cluster.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal
@@ -25,6 +23,9 @@ from ktui.adapters.sandbox.traffic import Traffic
 from ktui.tui.cli.exits import SignalError
 from ktui.tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
 from ktui.tui.cli.sandbox.prompts import offer_to_stop_orphan, print_progress, write_traffic
+lazy from ktui.tui.cli.console import open_console
+lazy from ktui.tui.cli.log import start_log
+lazy from ktui.tui.cli.status.command import print_status
 
 _TERMINATING_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _CHILD_GRACE_S: Final = 3.0
@@ -65,8 +66,6 @@ def _is_terminal() -> bool:
 
 def _print_cluster_status(status: SandboxStatus, wants_traffic: bool) -> int:
     """Produce sample records if requested, print the sandbox's `ktui status` and return its exit code."""
-    from ktui.tui.cli.status.command import print_status
-
     if wants_traffic:
         write_traffic(status)
     return print_status(
@@ -146,9 +145,6 @@ def _main(
     broker_metrics: str,
 ) -> int:
     """Run the console on the sandbox's addresses. This is the entry point of the child process."""
-    from ktui.tui.cli.console import open_console
-    from ktui.tui.cli.log import start_log
-
     threading.Thread(target=_exit_with_parent, name="parent-watch", daemon=True).start()
     start_log(None)
     return open_console(

@@ -1,7 +1,5 @@
 """The prompts and progress messages of the sandbox commands."""
 
-from __future__ import annotations
-
 import sys
 
 import click
@@ -10,6 +8,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxStatus
 from ktui.tui.cli.exits import print_error
 from ktui.tui.cli.sandbox.text import down_command
+lazy from ktui.adapters.sandbox.traffic import write_burst
 
 
 def offer_to_stop_orphan(box: Sandbox) -> None:
@@ -27,8 +26,6 @@ def offer_to_stop_orphan(box: Sandbox) -> None:
 
 def write_traffic(status: SandboxStatus) -> None:
     """Produce a few hundred sample records to the sandbox."""
-    from ktui.adapters.sandbox.traffic import write_burst
-
     print_progress("producing sample records")
     count = write_burst(status.bootstrap_servers, status.broker_count)
     print_progress(

@@ -1,7 +1,5 @@
 """Formats a sandbox's status as text or JSON."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from pathlib import Path

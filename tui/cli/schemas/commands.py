@@ -1,10 +1,8 @@
 """The `ktui schema` commands, which manage Schema Registry subjects, versions and compatibility."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import wraps
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import click
 
@@ -17,11 +15,14 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.operation import Operation
-    from ktui.adapters.common.parsing.fields import Values
-    from ktui.adapters.schemas.subjects import SubjectRegistry
+lazy from ktui.adapters.changes.operation import Operation
+lazy from ktui.adapters.changes.operations.register_schema import infer_schema_type
+lazy from ktui.adapters.common.parsing.fields import Values
+lazy from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry
+lazy from ktui.tui.cli.changes.change_service import change_service
+lazy from ktui.tui.cli.guarded_clusters import with_known_profiles
+lazy from ktui.tui.cli.schemas import checking, reading
+lazy from ktui.tui.cli.schemas.reading import show_compatibility
 
 _registry_option: Final = click.option(
     "--schema-registry",
@@ -51,8 +52,6 @@ def _create_registry(url_option: str | None, target: ConnectionConfig) -> Subjec
 
     Raises ConfigError if neither is set.
     """
-    from ktui.adapters.schemas.subjects import SubjectRegistry
-
     url = url_option or target.schema_registry
     if not url:
         raise ConfigError(
@@ -77,9 +76,7 @@ _VERSION = click.IntRange(min=1)
 @_registry_options
 def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool, as_csv: bool) -> None:
     """List subjects with their type, versions, compatibility level and topic."""
-    from ktui.tui.cli.schemas.reading import list_subjects
-
-    run_command(lambda: list_subjects(registry, is_short=is_short, as_json=as_json, as_csv=as_csv))
+    run_command(lambda: reading.list_subjects(registry, is_short=is_short, as_json=as_json, as_csv=as_csv))
 
 
 @schema.command("show")
@@ -92,9 +89,7 @@ def show(registry: SubjectRegistry, subject: str, version: int | None, *, as_jso
 
     Prints the latest version unless you specify VERSION. The output can be saved as a schema file.
     """
-    from ktui.tui.cli.schemas.reading import show
-
-    run_command(lambda: show(registry, subject, version, as_json=as_json))
+    run_command(lambda: reading.show(registry, subject, version, as_json=as_json))
 
 
 @schema.command("diff")
@@ -108,9 +103,7 @@ def diff(registry: SubjectRegistry, subject: str, old: int | None, new: int | No
 
     By default, the two latest versions are compared. With only OLD, that version is compared with the latest.
     """
-    from ktui.tui.cli.schemas.reading import diff
-
-    run_command(lambda: diff(registry, subject, old, new, as_json=as_json))
+    run_command(lambda: reading.diff(registry, subject, old, new, as_json=as_json))
 
 
 class _SchemaChangeCommand(ChangeCommand):
@@ -128,10 +121,6 @@ class _SchemaChangeCommand(ChangeCommand):
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Validate the change, read its files, apply it to the registry and return the exit code."""
-        from ktui.adapters.schemas.subjects import call_registry
-        from ktui.tui.cli.changes.change_service import change_service
-        from ktui.tui.cli.guarded_clusters import with_known_profiles
-
         target = with_known_profiles(target, given["schema_registry"])
         request = operation.build_change(values)
         operation.check(request)
@@ -153,13 +142,10 @@ class _CheckCommand(_SchemaChangeCommand):
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Check the schema file's compatibility and return the exit code."""
-        from ktui.adapters.changes.operations.register_schema import infer_schema_type
-        from ktui.tui.cli.schemas.checking import check
-
         registry = values["registry"]
         subject = values["subject"]
         file = values["file"]
-        return await check(
+        return await checking.check(
             registry,
             subject,
             file,
@@ -186,8 +172,6 @@ class _CompatibilityCommand(_SchemaChangeCommand):
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Print the compatibility level, or change it if `--set` was given, and return the exit code."""
-        from ktui.tui.cli.schemas.reading import show_compatibility
-
         if values["rule"] is None:
             return await show_compatibility(values["registry"], values["subject"])
         return await super().execute(operation, target, values, given)

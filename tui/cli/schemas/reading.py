@@ -1,7 +1,5 @@
 """The implementation of `ktui schema list`, `show` and `diff`."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The `ktui serve` command, which serves a local, read-only console in the browser. Requires the `serve` extra."""
 
-from __future__ import annotations
-
 import io
 import re
 import shlex
@@ -28,6 +26,7 @@ from ktui.tui.cli.options import (
 )
 from ktui.tui.cli.serve.public_url import parse_public_url
 from ktui.tui.cli.target import without_environment
+lazy from ktui.adapters.records.decoding.schemas import validate_registry_url
 
 _TOGGLE_FLAGS: Final = {"live_log": ("--live-log", "--no-live-log")}
 _FILE_OPTIONS: Final = ("command_config", "controller_command_config", "zk_config", "server_config")
@@ -88,8 +87,6 @@ def serve(
     target = prepare_target(connection)
     with_connect(require_address(target), given["connect"])
     if given["schema_registry"]:
-        from ktui.adapters.records.decoding.schemas import validate_registry_url
-
         validate_registry_url(given["schema_registry"])
     _refuse_pipes(connection)
     if not allow_remote:

@@ -1,7 +1,5 @@
 """The `--public-url` of `ktui serve`: the address of the reverse proxy that visitors open."""
 
-from __future__ import annotations
-
 import re
 from typing import Final, NamedTuple
 from urllib.parse import urlsplit

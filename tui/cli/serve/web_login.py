@@ -4,8 +4,6 @@ There is no cookie, because browsers send cookies to every port of a host. The p
 its origin, and offers it as a WebSocket subprotocol, which unlike a URL stays out of a proxy's access log.
 """
 
-from __future__ import annotations
-
 import hmac
 import re
 import secrets

@@ -1,7 +1,5 @@
 """The web server behind `ktui serve`. Requires the `serve` extra."""
 
-from __future__ import annotations
-
 import asyncio
 import ipaddress
 import logging

@@ -9,14 +9,24 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.reports.gaps import failed_reads
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.cluster.misreported_brokers import never_reached_brokers
+lazy from ktui.adapters.cluster.model import MIN_ISR, Mode
+lazy from ktui.adapters.cluster.problems.brokers import is_drained
+lazy from ktui.adapters.common.errors import FailureKind
+lazy from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED
+lazy from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY
+lazy from ktui.adapters.groups.jobs import JobKind
+lazy from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+lazy from ktui.adapters.live.oneshot import Need, OpenCluster
+lazy from ktui.adapters.live.problem_detector import ProblemDetector
+lazy from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
+lazy from ktui.tui.cli.status.connectors import add_cluster_details, fetch_connector_report
+lazy from ktui.tui.cli.status.groups import check_groups
 
 if TYPE_CHECKING:
-    from ktui.adapters.client.connections.config import ConnectionConfig
     from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.adapters.groups.snapshot import GroupsSnapshot
-    from ktui.adapters.live.oneshot import OpenCluster
-    from ktui.adapters.live.problem_detector import ProblemDetector
-    from ktui.adapters.problems.model import Problem
     from ktui.adapters.problems.tracker import ProblemsSnapshot
     from ktui.tui.cli.status.connectors import ConnectorReport, ConnectorTimesCache
 
@@ -56,10 +66,6 @@ async def check_status(
     `watch` and `dated` carry state from one check to the next. Raises the same errors as
     `OpenCluster.snapshot`.
     """
-    from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED
-    from ktui.adapters.groups.snapshot import EMPTY_GROUPS
-    from ktui.adapters.live.oneshot import Need
-
     connectors_task = None if not target.connect else asyncio.create_task(_fetch_connectors(target))
     snapshot = await cluster.snapshot(needs=Need.HEALTH)
     connector_report = (
@@ -76,15 +82,11 @@ async def check_status(
 
 async def _fetch_connectors(target: ConnectionConfig) -> ConnectorReport:
     """Fetch the connector report, importing the connector code only when it is needed."""
-    from ktui.tui.cli.status.connectors import fetch_connector_report
-
     return await fetch_connector_report(target)
 
 
 async def _check_groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float) -> GroupsSnapshot:
     """Check the consumer groups, importing the group code only when it is needed."""
-    from ktui.tui.cli.status.groups import check_groups
-
     return await check_groups(cluster, snapshot, seconds)
 
 
@@ -92,14 +94,10 @@ async def _add_cluster_details(
     report: ConnectorReport, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: ConnectorTimesCache
 ) -> ConnectorReport:
     """Add departed workers and failure times to the connector report, importing that code only when it is needed."""
-    from ktui.tui.cli.status.connectors import add_cluster_details
-
     return await add_cluster_details(report, cluster, snapshot, dated)
 
 
 def _may_zookeeper_be_down(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> bool:
-    from ktui.adapters.problems.model import ProblemKind
-
     zookeeper = problems.of(ProblemKind.ZOOKEEPER_UNREACHABLE)
     is_unreachable = any(problem.affects_health and not problem.may_be_running for problem in zookeeper)
     return is_unreachable or snapshot.discovered_outage is not None
@@ -107,9 +105,6 @@ def _may_zookeeper_be_down(snapshot: ClusterSnapshot, problems: ProblemsSnapshot
 
 def _lacks_min_isr(snapshot: ClusterSnapshot) -> bool:
     """Return whether ZooKeeper has kept ktui from reading a min ISR that decides whether a topic accepts writes."""
-    from ktui.adapters.cluster.model import MIN_ISR, Mode
-    from ktui.adapters.common.errors import FailureKind
-
     kinds = (FailureKind.WITHHELD, FailureKind.ZOOKEEPER_SUSPECTED, FailureKind.TIMEOUT)
     return snapshot.mode is not Mode.KRAFT and any(
         fault.what == MIN_ISR and fault.kind in kinds for fault in snapshot.faults
@@ -118,10 +113,6 @@ def _lacks_min_isr(snapshot: ClusterSnapshot) -> bool:
 
 def _has_unread_groups(snapshot: ClusterSnapshot, groups: GroupsSnapshot) -> bool:
     """Return whether a broker has failed to report on its groups, which may be stuck."""
-    from ktui.adapters.cluster.misreported_brokers import never_reached_brokers
-    from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY
-    from ktui.adapters.groups.jobs import JobKind
-
     subjects = {*JobKind, OFFLINE_FAILURE_KEY[0]}
     never_reached = never_reached_brokers(snapshot.faults)
     return any(
@@ -139,10 +130,6 @@ def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> E
 
     `problems` is the list of problems that is printed, so problems that the profile ignores do not count.
     """
-    from ktui.adapters.cluster.misreported_brokers import never_reached_brokers
-    from ktui.adapters.common.errors import FailureKind
-    from ktui.adapters.problems.model import ProblemKind
-
     if unreachable_listeners(problems) is not None or problems.of(ProblemKind.CLUSTER_MISMATCH):
         return ExitCode.NO_CONNECTION
     if snapshot.authentication_fault is not None:
@@ -165,8 +152,6 @@ def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> E
 
 def unreachable_listeners(problems: ProblemsSnapshot) -> Problem | None:
     """Return the problem raised when no broker is reachable at its advertised address, or None if it is absent."""
-    from ktui.adapters.problems.model import SuggestedAction
-
     return next(
         (problem for problem in problems.problems if problem.next is SuggestedAction.CHECK_LISTENERS), None
     )
@@ -174,8 +159,6 @@ def unreachable_listeners(problems: ProblemsSnapshot) -> Problem | None:
 
 def _fails_health_check(problem: Problem) -> bool:
     """Return whether the problem is critical, or is one of the warnings that have exit code 1."""
-    from ktui.adapters.problems.model import ProblemKind, Severity, SuggestedAction
-
     fatal = (
         ProblemKind.CLUSTER_UNREACHABLE,
         ProblemKind.NO_CONTROLLER,
@@ -195,8 +178,6 @@ def _fails_health_check(problem: Problem) -> bool:
 
 def _holds_replicas(snapshot: ClusterSnapshot, problem: Problem) -> bool:
     """Return whether the problem's broker may hold replicas."""
-    from ktui.adapters.cluster.problems.brokers import is_drained
-
     return problem.subject.broker is not None and not is_drained(snapshot, problem.subject.broker)
 
 

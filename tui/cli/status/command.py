@@ -3,13 +3,11 @@
 The modules that decode and print the responses are imported while the cluster prepares its slowest response.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Sequence
 from functools import wraps
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import click
 
@@ -22,11 +20,22 @@ from ktui.tui.cli.output import has_reader
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.cli.printing import print_text
 from ktui.tui.cli.status.check import StatusReport, check_status
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.config import ConnectionConfig
-    from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.tui.cli.status.connectors import ConnectorTimesCache
+lazy from ktui.adapters.client.connections.blocking.policy import Role
+lazy from ktui.adapters.client.connections.cluster_options import options_with_zookeeper
+lazy from ktui.adapters.client.connections.config import ConnectionConfig
+lazy from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+lazy from ktui.adapters.common.suggestions import naming_cluster
+lazy from ktui.adapters.live.oneshot import open_cluster
+lazy from ktui.adapters.live.problem_detector import ProblemDetector
+lazy from ktui.adapters.polling.head_start import prefetch_metadata
+lazy from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
+lazy from ktui.tui.cli.console import target_from_addresses
+lazy from ktui.tui.cli.printing import print_json
+lazy from ktui.tui.cli.status.all_clusters import run_all_profiles
+lazy from ktui.tui.cli.status.connectors import ConnectorTimesCache
+lazy from ktui.tui.cli.status.json import status_document
+lazy from ktui.tui.cli.status.problems import problem_list_lines, problems_document
+lazy from ktui.tui.cli.status.text import status_lines
 
 MAX_JSON_PROBLEMS: Final = 1_000
 MAX_TEXT_PROBLEMS: Final = 20
@@ -43,8 +52,6 @@ def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     def dispatch(*, all_profiles: bool, **given: Any) -> None:
         """Check all profiles if `--all-profiles` is set, or else run the wrapped command."""
         if all_profiles:
-            from ktui.tui.cli.status.all_clusters import run_all_profiles
-
             run_all_profiles(given)
         command(**given)
 
@@ -126,8 +133,6 @@ def print_status(
     kafka_connect: str | None = None,
 ) -> int:
     """Print the status of the cluster at these addresses as text, and return the exit code of `ktui status`."""
-    from ktui.tui.cli.console import target_from_addresses
-
     target = with_connect(
         target_from_addresses(bootstrap_servers, bootstrap_controllers, zookeeper), kafka_connect
     )
@@ -144,13 +149,7 @@ async def _run_status(
     is_strict: bool = False,
 ) -> int:
     """Check the cluster and print its status, once or every `watch_s` seconds, and return the exit code."""
-    from ktui.adapters.polling.head_start import prefetch_metadata
-
     ahead = await prefetch_metadata(target)
-    from ktui.adapters.client.connections.blocking.policy import Role
-    from ktui.adapters.live.oneshot import open_cluster
-    from ktui.adapters.live.problem_detector import ProblemDetector
-    from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
 
     watch = ProblemDetector()
     watch.limits = target.limits
@@ -180,8 +179,6 @@ async def _run_status(
 
 def _unchecked_areas(snapshot: ClusterSnapshot, *, zookeeper: bool, **checked: bool) -> Sequence[str]:
     """Return the areas that were not checked, because they were not requested or the brokers do not report them."""
-    from ktui.adapters.cluster.model import Mode
-
     checked["disks"] = bool(snapshot.sizes.directories)
     # Checking ZooKeeper through a broker would block one of the broker's threads during an outage.
     checked["zookeeper"] = snapshot.mode not in (Mode.ZOOKEEPER, Mode.MIGRATING) or zookeeper
@@ -198,13 +195,6 @@ def _print_report(
     limit: int | None,
 ) -> None:
     """Print a status report as text or JSON."""
-    from ktui.adapters.client.connections.cluster_options import options_with_zookeeper
-    from ktui.adapters.common.suggestions import naming_cluster
-    from ktui.tui.cli.printing import print_json
-    from ktui.tui.cli.status.json import status_document
-    from ktui.tui.cli.status.problems import problem_list_lines, problems_document
-    from ktui.tui.cli.status.text import status_lines
-
     snapshot = report.snapshot
     connectors = report.connectors
     problems = report.wrong

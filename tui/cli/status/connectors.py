@@ -1,10 +1,8 @@
 """The connector checks of `ktui status`, which run if a Connect worker is configured."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError
@@ -18,12 +16,10 @@ from ktui.tui.cli.exits import ExitCode
 from ktui.tui.text.connector_events import NO_CAUSE
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors.lines import connector_failures
+lazy from ktui.adapters.cluster.model import ClusterSnapshot
+lazy from ktui.adapters.live.oneshot import OpenCluster
 
-if TYPE_CHECKING:
-    from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.adapters.live.oneshot import OpenCluster
-
-ConnectorTimesCache = dict[str, tuple[Connector, Connector]]
+type ConnectorTimesCache = dict[str, tuple[Connector, Connector]]
 """A cache by connector key of each connector as reported, and the same connector with the start times of its states.
 """
 

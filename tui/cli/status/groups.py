@@ -2,11 +2,9 @@
 while.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.common.formats import counted
@@ -17,10 +15,9 @@ from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cli.exits import print_note
 from ktui.tui.text.formats import age
-
-if TYPE_CHECKING:
-    from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.adapters.live.oneshot import OpenCluster
+lazy from ktui.adapters.cluster.model import ClusterSnapshot
+lazy from ktui.adapters.live.oneshot import OpenCluster
+lazy from ktui.adapters.mirror.checkpoints import mark_standby_groups
 
 DEFAULT_OBSERVATION_S: Final = 30.0
 """The default time to observe lagging groups. Less than 20 seconds is too short to judge them."""
@@ -57,8 +54,6 @@ async def check_groups(
 
     This takes `seconds` if any group is lagging, and a few more to find when stopped groups were last active.
     """
-    from ktui.adapters.mirror.checkpoints import mark_standby_groups
-
     habits = CommitPatternReader(cluster.pool, lambda: snapshot)
     reader = GroupReader(cluster.pool, snapshot, timeout_s=cluster.target.timeout_s, read_habits=habits)
     by_name = await reader.list_patiently()

@@ -1,7 +1,5 @@
 """Builds the JSON output of `ktui status`. Unknown values are null, and an entry in `faults` gives the reason."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import UTC, datetime
 from itertools import chain, islice
@@ -21,7 +19,7 @@ from ktui.adapters.problems.model import Problem
 from ktui.tui.text.times import MAX_TIMESTAMP_S
 from ktui.tui.text.unsupported import unsupported_data
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 
 def status_document(
@@ -98,7 +96,7 @@ def partition_counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
     }
 
 
-ClassifiedPartition = tuple[Topic, Partition, PartitionClass]
+type ClassifiedPartition = tuple[Topic, Partition, PartitionClass]
 
 
 def count_unhealthy_partitions(snapshot: ClusterSnapshot) -> int:

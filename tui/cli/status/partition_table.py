@@ -1,7 +1,5 @@
 """The table of partitions, which `ktui status`, `ktui topic list` and `ktui partition list` share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
@@ -17,7 +15,7 @@ from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.partition_states import STATE_TEXTS
 from ktui.tui.text.sanitise import safe
 
-PartitionRow = tuple[Topic, Partition, State]
+type PartitionRow = tuple[Topic, Partition, State]
 _STATE_RANKS: Final = {state: rank for rank, state in enumerate(State)}
 
 TOPIC: Final = Column[PartitionRow]("TOPIC", "topic", lambda row: safe(row[0].name))

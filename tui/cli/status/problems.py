@@ -1,7 +1,5 @@
 """Formats the problem list of `ktui status`, worst first, for the start of the text output and for the JSON output."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
@@ -22,6 +20,7 @@ from ktui.tui.problems.severity_words import SEVERITY_WORDS
 from ktui.tui.problems.stopped_groups import stopped_groups_notice
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
+lazy from ktui.tui.problems.document import problem_document
 
 _AREA_LABELS: Final = {
     "groups": "groups (--groups)",
@@ -37,8 +36,6 @@ def problems_document(view: ProblemsSnapshot, unchecked: Sequence[str]) -> dict[
     `not_known` lists the areas whose check failed, so that an empty problem list is not mistaken for a healthy
     cluster.
     """
-    from ktui.tui.problems.document import problem_document  # not needed for text
-
     return {
         "wrong": list(map(problem_document, view.problems)),
         "not_looked_at": list(unchecked),

@@ -1,7 +1,5 @@
 """Formats the cluster details of `ktui status` as text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice

@@ -1,7 +1,5 @@
 """The implementation of `ktui topic backup` and `ktui topic restore`."""
 
-from __future__ import annotations
-
 import json
 import os
 import time

@@ -1,7 +1,5 @@
 """The implementation of `ktui topic delete`. A named topic is confirmed and deleted as a separate change."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

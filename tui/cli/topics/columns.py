@@ -1,7 +1,5 @@
 """The columns of `ktui topic list`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ktui.adapters.cluster.model import ClusterSnapshot

@@ -1,11 +1,9 @@
 """The `ktui topic` commands, whose options mirror those of kafka-topics."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import click
 
@@ -21,11 +19,16 @@ from ktui.tui.cli.param_types import Bytes, Seconds
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 from ktui.tui.cli.reports.sort_option import sort_option
 from ktui.tui.cli.two_clusters import resolve_clusters, resolve_target, source_and_target_options
-lazy from ktui.tui.cli.topics.backup import run_restore_command
+lazy from ktui.adapters.changes.operation import Operation
+lazy from ktui.adapters.changes.topic_checks import TopicMissingError
+lazy from ktui.adapters.records.decoding.schemas import validate_registry_url
+lazy from ktui.tui.cli.topics import describing, diff, keys, producers, reading, review, traffic
+lazy from ktui.tui.cli.topics.backup import run_backup_command, run_restore_command
 lazy from ktui.tui.cli.topics.changing import run_delete_command
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.operation import Operation
+lazy from ktui.tui.cli.topics.creating import run_create_command
+lazy from ktui.tui.cli.topics.export import export_definitions
+lazy from ktui.tui.cli.topics.file_diff import diff_files, read_source_files
+lazy from ktui.tui.cli.topics.record_deletion import changes_from_file, delete_listed_records
 
 _MAX_IDLE_S: Final = 3_650 * 86_400
 _if_exists_option = click.option(
@@ -80,10 +83,8 @@ def list_topics(target: ConnectionConfig, **given: Any) -> None:
 
     A PATTERN selects topics by name, and can contain the wildcards * and ?.
     """
-    from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
-
     require_address(target)
-    options = TopicListOptions(**given)
+    options = reading.TopicListOptions(**given)
     if options.rates_s is not None and options.is_about_partitions:
         raise click.UsageError(
             "--rates applies to topics and cannot be combined with options that list partitions."
@@ -92,7 +93,7 @@ def list_topics(target: ConnectionConfig, **given: Any) -> None:
         raise click.UsageError(
             "--by-prefix sums topics and cannot be combined with options that list partitions."
         )
-    run_command(lambda: list_topics(target, options))
+    run_command(lambda: reading.list_topics(target, options))
 
 
 @topic.command("describe")
@@ -108,10 +109,8 @@ def describe_topics(
 
     A TOPIC can contain the wildcards * and ?.
     """
-    from ktui.tui.cli.topics.describing import describe_topics
-
     require_address(target)
-    run_command(lambda: describe_topics(target, topics, as_json=as_json, if_exists=if_exists))
+    run_command(lambda: describing.describe_topics(target, topics, as_json=as_json, if_exists=if_exists))
 
 
 @topic.command("producers")
@@ -125,10 +124,8 @@ def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, as_csv
 
     Brokers track only idempotent producers, so other producers are not listed.
     """
-    from ktui.tui.cli.topics.producers import list_producers
-
     require_address(target)
-    run_command(lambda: list_producers(target, name, as_json=as_json, as_csv=as_csv))
+    run_command(lambda: producers.list_producers(target, name, as_json=as_json, as_csv=as_csv))
 
 
 @topic.command("keys")
@@ -166,14 +163,10 @@ def show_keys(target: ConnectionConfig, name: str, *, schema_registry: str | Non
     Reads a sample of the last hour's committed records, or of a longer period if there are too few. The sample
     ends early after 64 MiB, or after four times --timeout.
     """
-    from ktui.tui.cli.topics.keys import show_keys
-
     require_address(target)
     if schema_registry:
-        from ktui.adapters.records.decoding.schemas import validate_registry_url
-
         target = replace(target, schema_registry=validate_registry_url(schema_registry))
-    run_command(lambda: show_keys(target, name, **given))
+    run_command(lambda: keys.show_keys(target, name, **given))
 
 
 @topic.command("traffic")
@@ -205,11 +198,9 @@ def show_traffic(
     Steps start at multiples of their length since the epoch. The limit is 20,000 steps. A TOPIC can contain the
     wildcards * and ?.
     """
-    from ktui.tui.cli.topics.traffic import parse_period, show_traffic
-
-    since_ms, step_ms = parse_period(since, step_s, round(time.time() * 1000))
+    since_ms, step_ms = traffic.parse_period(since, step_s, round(time.time() * 1000))
     require_address(target)
-    run_command(lambda: show_traffic(target, names, since_ms, step_ms, **given))
+    run_command(lambda: traffic.show_traffic(target, names, since_ms, step_ms, **given))
 
 
 @topic.command("review")
@@ -235,10 +226,8 @@ def review_topics(target: ConnectionConfig, **given: Any) -> None:
 
     Exits 0 even if there are findings, and 2 if a failure may have hidden some.
     """
-    from ktui.tui.cli.topics.review import review_topics
-
     require_address(target)
-    run_command(lambda: review_topics(target, **given))
+    run_command(lambda: review.review_topics(target, **given))
 
 
 @topic.command("diff")
@@ -282,20 +271,17 @@ def diff_topics(
     Exits 1 if the topics differ, 2 if some could not be checked, and otherwise 0.
     """
     if files:
-        from ktui.tui.cli.topics.file_diff import diff_files, read_source_files
-
         cluster = resolve_target(target, **profiles)
         declared = read_source_files(files, strimzi_cluster, cluster, patterns)
         run_command(lambda: diff_files(declared, cluster, patterns, as_json=as_json))
         return
     if strimzi_cluster is not None:
         raise click.UsageError("--strimzi-cluster requires --source-file.")
-    from ktui.tui.cli.topics.diff import diff_topics
 
     first, second = resolve_clusters(target, **profiles)
     if first is None:
         raise click.UsageError("no source cluster specified. Use --source PROFILE.")
-    run_command(lambda: diff_topics(first, second, patterns, as_json=as_json))
+    run_command(lambda: diff.diff_topics(first, second, patterns, as_json=as_json))
 
 
 @topic.command("export")
@@ -315,8 +301,6 @@ def export_topics(
     Each has the partitions, the replication factor and the config overrides, except for throttles. A PATTERN selects
     topics by name, and can contain the wildcards * and ?. To save records, use `ktui topic backup`.
     """
-    from ktui.tui.cli.topics.export import export_definitions
-
     require_address(target)
     run_command(lambda: export_definitions(target, patterns, strimzi_cluster))
 
@@ -344,8 +328,6 @@ def back_up_topic(target: ConnectionConfig, **given: Any) -> None:
     Nothing in the cluster is changed. Exits 2 if records or groups may be missing from the file, for example
     because an open transaction held back other records for longer than --timeout.
     """
-    from ktui.tui.cli.topics.backup import run_backup_command
-
     run_backup_command(require_address(target), given)
 
 
@@ -380,8 +362,6 @@ class _ConditionalCommand(ChangeCommand):
     """A topic change that has `--if-exists`, and succeeds with it if the topic is missing."""
 
     async def finish(self, applying: Awaitable[int], given: Mapping[str, Any]) -> int:
-        from ktui.adapters.changes.topic_checks import TopicMissingError
-
         try:
             return await applying
         except TopicMissingError as error:
@@ -394,8 +374,6 @@ class _CreateCommand(ChangeCommand):
     """`topic create`, which makes one change for each name."""
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
-        from ktui.tui.cli.topics.creating import run_create_command
-
         del operation
         require_address(target)
         run_create_command(target, given)
@@ -494,7 +472,6 @@ class _DeleteRecordsCommand(ChangeCommand):
         if given["file"] is None:
             super().run(operation, target, {**given, CONFIRMED: next(reversed(given[CONFIRMED]), None)})
             return
-        from ktui.tui.cli.topics.record_deletion import changes_from_file, delete_listed_records
 
         require_address(target)
         changes = changes_from_file(given)

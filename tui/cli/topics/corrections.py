@@ -1,7 +1,5 @@
 """The commands that make a cluster match its topic files. They never delete a topic, or skip a confirmation."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
@@ -12,6 +10,7 @@ from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import SuggestedCommand
 from ktui.adapters.topics.diff.compare import Difference, DifferenceKind
 from ktui.adapters.topics.files.model import DeclaredTopic
+lazy from ktui.adapters.changes.topic_spec import to_broker_value
 
 _CONFIG_NAME: Final = re.compile(r"\w[\w.-]*")
 _WHOLE_NUMBER: Final = re.compile(r"[-+]?[0-9]{1,30}")
@@ -79,8 +78,6 @@ def _obstacle(step: Sequence[Difference], topic: DeclaredTopic | None) -> str | 
 
 def _config_fault(key: str, value: str) -> str | None:
     """Return why a printed command would not set the value that the file has, if it would not."""
-    from ktui.adapters.changes.topic_spec import to_broker_value
-
     if not _CONFIG_NAME.fullmatch(key):
         return f"{key!r} is not the name of a config"
     if not (text := value.strip()).isprintable():

@@ -1,7 +1,5 @@
 """The implementation of `ktui topic create`. All topics are planned first, and then created in batches."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
@@ -32,6 +30,8 @@ from ktui.tui.cli.changes.several import confirm_harms, plan_with_progress
 from ktui.tui.cli.context_keys import VALIDATE_ONLY
 from ktui.tui.cli.exits import ExitCode, print_error, run_command
 from ktui.tui.text.sanitise import safe
+lazy from ktui.adapters.changes.reassignments.moving_topic import read_reassignments
+lazy from ktui.adapters.changes.topics.differences import find_differences
 
 _OPERATION: Final = CreateTopicOperation()
 
@@ -221,10 +221,6 @@ async def _accepting_existing(
 
 
 async def _note_differences(cluster: OpenCluster, change: CreateTopic) -> None:
-    # Imported lazily: most topics do not exist yet.
-    from ktui.adapters.changes.reassignments.moving_topic import read_reassignments
-    from ktui.adapters.changes.topics.differences import find_differences
-
     reads_configs = bool(change.configs) and await cluster.reads_configs_safely()
     admin = cluster.operator.admin
     timeout_s = cluster.operator.timeout_s

@@ -1,7 +1,5 @@
 """The implementation of `ktui topic describe`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -34,8 +32,13 @@ from ktui.tui.cli.topics.snapshot import print_caveats
 from ktui.tui.cli.topics.text import describe_lines
 from ktui.tui.cli.topics.users import gap_notes, user_fields, user_lines
 from ktui.tui.text.sanitise import safe
+lazy from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+lazy from ktui.adapters.dlq.causes import detect_dead_letter_writer
+lazy from ktui.adapters.topics.users.quick import find_topic_users
+lazy from ktui.tui.cli.missing_names import LOOKUP_TIMEOUT_S, missing_messages
+lazy from ktui.tui.text.dlq import describe_dead_letter_topic
 
-_Details = tuple[list[TopicDetails], Mapping[str, TopicUsers]]
+type _Details = tuple[list[TopicDetails], Mapping[str, TopicUsers]]
 
 
 async def describe_topics(
@@ -125,8 +128,6 @@ async def _read_details(
     is_distant: bool = False,
 ) -> _Details:
     # Imported lazily, so that the first requests do not wait for the modules that read groups.
-    from ktui.adapters.topics.users.quick import find_topic_users
-
     topics = _existing(snapshot, names)
     return await gather_pair(
         fetch_details_of_topics(cluster.pool, topics, timeout_s=target.timeout_s),
@@ -136,8 +137,6 @@ async def _read_details(
 
 async def _missing_topic_errors(cluster: OpenCluster, missing: Sequence[str]) -> list[str]:
     """Return an error message for each missing topic, with suggestions if the other names can be read quickly."""
-    from ktui.tui.cli.missing_names import LOOKUP_TIMEOUT_S, missing_messages
-
     existing: list[str] = []
     with suppress(AdapterError, TimeoutError):
         async with asyncio.timeout(LOOKUP_TIMEOUT_S):
@@ -151,10 +150,6 @@ async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None
     Returns None for an ordinary topic. The imports are lazy because few topics need the modules that read
     records.
     """
-    from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
-    from ktui.adapters.dlq.causes import detect_dead_letter_writer
-    from ktui.tui.text.dlq import describe_dead_letter_topic
-
     return describe_dead_letter_topic(
         topic, unknown_to_none(await best_effort(detect_dead_letter_writer(cluster.operator.admin, topic)))
     )

@@ -1,7 +1,5 @@
 """The implementation of `ktui topic diff`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import AsyncExitStack
 from typing import Final

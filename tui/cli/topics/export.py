@@ -1,7 +1,5 @@
 """The implementation of `ktui topic export`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import AsyncExitStack
 

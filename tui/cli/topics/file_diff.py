@@ -1,7 +1,5 @@
 """The implementation of `ktui topic diff --source-file`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import AsyncExitStack
 

@@ -1,9 +1,7 @@
 """The JSON output of `ktui topic list` and `ktui topic describe`. Unknown values are null."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -14,14 +12,12 @@ from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topics import ReplicaCounts, Topic
 from ktui.adapters.rates.keys import MeasuredRate, RateMethod
 from ktui.tui.cli.status.json import fault_documents
+lazy from ktui.adapters.polling.topic_details import TopicDetails
 
-if TYPE_CHECKING:
-    from ktui.adapters.polling.topic_details import TopicDetails
-
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 
-Rates = Mapping[str, MeasuredRate]
+type Rates = Mapping[str, MeasuredRate]
 
 
 def list_envelope(snapshot: ClusterSnapshot, *, topics: object) -> Json:

@@ -1,7 +1,5 @@
 """The implementation of `ktui topic keys`."""
 
-from __future__ import annotations
-
 import sys
 from base64 import b64encode
 from collections.abc import Iterator, Sequence
@@ -34,7 +32,7 @@ from ktui.tui.text.key_stats import (
 )
 from ktui.widgets.text.cells import plain
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 
 class ListedKey(NamedTuple):

@@ -1,7 +1,5 @@
 """The report of `ktui topic list --by-prefix`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 

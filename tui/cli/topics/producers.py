@@ -1,7 +1,5 @@
 """The implementation of `ktui topic producers`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
@@ -15,6 +13,7 @@ from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
 from ktui.tui.cli.status.json import fault_documents, iso_timestamp
 from ktui.tui.text.open_transactions import describe_open_offsets
 from ktui.tui.text.sanitise import safe
+lazy from ktui.tui.cli.missing_names import missing_messages
 
 _NO_PRODUCERS: Final = (
     "No idempotent producers have written to this topic recently. Brokers do not track other producers."
@@ -30,8 +29,6 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, 
         snapshot = require_topics(await cluster.snapshot())
         topic = snapshot.topics.get(name)
         if topic is None:
-            from ktui.tui.cli.missing_names import missing_messages
-
             for message in missing_messages("Topic", [name], [known.name for known in snapshot.topics]):
                 print_error(message)
             return ExitCode.REFUSED

@@ -1,7 +1,5 @@
 """The implementation of `ktui topic list`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
@@ -29,6 +27,9 @@ from ktui.tui.cli.status.partition_table import UNHEALTHY_COLUMNS, PartitionRow,
 from ktui.tui.cli.topics.columns import list_columns
 from ktui.tui.cli.topics.json import Rates, list_envelope, topic_document
 from ktui.tui.cli.topics.snapshot import frozen_notes, state_gaps
+lazy from ktui.adapters.rates.sampling.measure import measure_rates
+lazy from ktui.tui.cli.reports.sorting import parse_sort_order, sorted_report
+lazy from ktui.tui.cli.topics.prefixes import prefix_columns, prefixes_report
 
 
 @frozen
@@ -84,8 +85,6 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
             snapshot = replace(snapshot, topics=TopicMap.of(topics))
         rates: Rates | None = None if question.rates_s is None else {}
         if question.rates_s is not None and topics:
-            from ktui.adapters.rates.sampling.measure import measure_rates
-
             measured = await measure_rates(cluster.pool, snapshot, question.rates_s)
             rates = measured.topics
             snapshot = replace(snapshot, faults=_merge_failures(snapshot.faults, measured.faults))
@@ -99,8 +98,6 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
 
 def _report(snapshot: ClusterSnapshot, options: TopicListOptions, rates: Rates | None) -> Report[Any]:
     if options.by_prefix:
-        from ktui.tui.cli.topics.prefixes import prefixes_report
-
         return prefixes_report(snapshot, rates, excludes_internal=options.exclude_internal)
     if options.is_about_partitions:
         return _partitions_report(snapshot, options)
@@ -111,8 +108,6 @@ def _sorter(options: TopicListOptions) -> Callable[[Report[Any]], Report[Any]]:
     """Return the function that applies `--sort`. Raises ConfigError for an unknown column, before anything is read."""
     if options.sort is None:
         return lambda report: report
-    from ktui.tui.cli.reports.sorting import parse_sort_order, sorted_report
-    from ktui.tui.cli.topics.prefixes import prefix_columns
 
     if options.is_about_partitions:
         return partial(sorted_report, order=parse_sort_order(options.sort, UNHEALTHY_COLUMNS))

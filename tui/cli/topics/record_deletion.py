@@ -1,7 +1,5 @@
 """The implementation of `ktui topic delete-records --offset-json-file`. Each topic is a separate change."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The implementation of `ktui topic review`."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Iterator, Sequence

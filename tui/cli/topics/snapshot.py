@@ -1,7 +1,5 @@
 """Reports what the snapshot of a list or description of topics lacks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure

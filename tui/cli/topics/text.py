@@ -1,9 +1,6 @@
 """The text output of `ktui topic describe`: an aligned table without control characters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from ktui.adapters.client.requests.topic_settings import settings_from_configs
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -18,9 +15,7 @@ from ktui.tui.cli.topics.columns import health_label
 from ktui.tui.text.formats import UNKNOWN, number, size_with_unit, topic_id
 from ktui.tui.text.partition_states import partition_state_text
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.polling.topic_details import TopicDetails
+lazy from ktui.adapters.polling.topic_details import TopicDetails
 
 _PARTITION_TITLES = (
     "PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "OFFLINE", "ELIGIBLE", "EARLIEST", "LATEST", "STATE",

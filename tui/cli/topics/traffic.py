@@ -1,7 +1,5 @@
 """The implementation of `ktui topic traffic`."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 import time
@@ -35,7 +33,7 @@ from ktui.widgets.charts.chart_axes import TIME_STEPS_S, short_number
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import plain
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 MAX_STEPS: Final = 20_000
 _DEFAULT_STEPS: Final = 100
 _MIN_PEAK_MS: Final = 10_000

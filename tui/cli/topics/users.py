@@ -1,7 +1,5 @@
 """The part of `ktui topic describe` that says who uses or owns a topic, as text and as JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """The `ktui transaction` commands, which list open transactions, abort hanging ones and fence producers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click
@@ -13,6 +11,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.transactions import reading
 
 
 @click.group(cls=CommandGroup)
@@ -36,10 +35,8 @@ def list_transactions(target: ConnectionConfig, **given: Any) -> None:
     Exits 1 if a transaction is hanging. Otherwise, exits 2 if a verdict is unknown or a partition could not be
     checked.
     """
-    from ktui.tui.cli.transactions.reading import list_transactions
-
     require_address(target)
-    run_command(lambda: list_transactions(target, **given))
+    run_command(lambda: reading.list_transactions(target, **given))
 
 
 abort = ChangeCommand(

@@ -1,7 +1,5 @@
 """The implementation of `ktui transaction list`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -24,6 +22,7 @@ from ktui.tui.cli.status.json import fault_documents, iso_timestamp
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.transactions import abort_command, format_groups, format_transactional_id, verdict_reason
+lazy from ktui.tui.cli.missing_names import missing_messages
 
 _COLUMNS: Final[Sequence[Column[PartitionTransaction]]] = (
     Column("TOPIC", "topic", lambda row: safe(row.topic), place=Place.FIRST),
@@ -50,8 +49,6 @@ async def list_transactions(
     async with open_cluster(target, counts_hidden=not topics, with_timeline=False) as cluster:
         snapshot = require_topics(await cluster.snapshot())
         if missing := [name for name in dict.fromkeys(topics) if snapshot.topics.get(name) is None]:
-            from ktui.tui.cli.missing_names import missing_messages
-
             for message in missing_messages("Topic", missing, [topic.name for topic in snapshot.topics]):
                 print_error(message)
             return _UNDETERMINED  # Exit code 1 would report a hanging transaction.

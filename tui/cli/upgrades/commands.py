@@ -1,7 +1,5 @@
 """The `ktui upgrade` commands, which check and finalize migrations to KRaft and upgrades."""
 
-from __future__ import annotations
-
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -11,7 +9,9 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.adapters.upgrades.levels import NEWEST, parse_release
 lazy from ktui.tui.cli.upgrades.finalizing import handle_finalize
+lazy from ktui.tui.cli.upgrades.reading import check_upgrade, show_features
 
 
 @click.group(cls=CommandGroup)
@@ -34,9 +34,6 @@ def check(target: ConnectionConfig, *, version: str | None, as_json: bool) -> No
     Exits 1 if there is a blocker, 2 if a check could not run, and otherwise 0. Manual checks do not affect the exit
     code.
     """
-    from ktui.adapters.upgrades.levels import NEWEST, parse_release
-    from ktui.tui.cli.upgrades.reading import check_upgrade
-
     require_address(target)
     release = NEWEST if version is None else parse_release(version)
     run_command(lambda: check_upgrade(target, release, as_json=as_json))
@@ -51,8 +48,6 @@ def features(target: ConnectionConfig, *, as_json: bool) -> None:
 
     Controllers are included if ktui can connect to them. Exits 2 if a broker is down or does not respond.
     """
-    from ktui.tui.cli.upgrades.reading import show_features
-
     require_address(target)
     run_command(lambda: show_features(target, as_json=as_json))
 

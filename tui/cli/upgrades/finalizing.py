@@ -1,7 +1,5 @@
 """The implementation of `ktui upgrade finalize`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.changes.guard import GuardName

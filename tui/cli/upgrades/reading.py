@@ -1,7 +1,5 @@
 """The implementation of `ktui upgrade check` and `ktui upgrade features`."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable, Iterator

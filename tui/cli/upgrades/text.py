@@ -1,7 +1,5 @@
 """The text and JSON output of `ktui upgrade check` and `ktui upgrade features`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final

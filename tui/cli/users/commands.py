@@ -1,7 +1,5 @@
 """The `ktui user` commands, which list, set and delete SCRAM users."""
 
-from __future__ import annotations
-
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -11,6 +9,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.users import reading
 
 
 @click.group(cls=CommandGroup)
@@ -28,10 +27,8 @@ def list_users(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> None
 
     Kafka never returns passwords.
     """
-    from ktui.tui.cli.users.reading import list_users
-
     require_address(target)
-    run_command(lambda: list_users(target, as_json=as_json, as_csv=as_csv))
+    run_command(lambda: reading.list_users(target, as_json=as_json, as_csv=as_csv))
 
 
 set_user = ChangeCommand("set", "set-user", "Create a SCRAM user or change a user's password.")

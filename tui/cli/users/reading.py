@@ -1,7 +1,5 @@
 """The implementation of `ktui user list`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """The `ktui watch` command and its options."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
@@ -14,6 +12,10 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import add_connection_options
 from ktui.tui.cli.param_types import Bytes, Seconds
+lazy from ktui.adapters.recordings.directories.writer import RecordingRetention
+lazy from ktui.tui.cli.log import start_log
+lazy from ktui.tui.cli.watch import runner
+lazy from ktui.tui.cli.watch.selection import select_watch_targets
 
 _OMITTED_OPTIONS: Final = {"profile": None, "read_only": False, "allow_writes": False}
 """The standard options that `watch` omits, with their defaults. It takes several profiles and changes nothing."""
@@ -126,11 +128,6 @@ def watch(
 
     Runs until interrupted and never changes the cluster. Send SIGUSR1 to retry after an authentication failure.
     """
-    from ktui.adapters.recordings.directories.writer import RecordingRetention
-    from ktui.tui.cli.log import start_log
-    from ktui.tui.cli.watch import runner
-    from ktui.tui.cli.watch.selection import select_watch_targets
-
     if not record and (record is not None or record_keep or record_max_size):
         raise click.UsageError("recording requires a directory. Use --record DIR")
     names = (*_inherit_root_options(given), *names)

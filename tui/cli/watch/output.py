@@ -1,7 +1,5 @@
 """The text of alerts, and the lines that `ktui watch` prints."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import time

@@ -1,7 +1,5 @@
 """Print from a background thread, so that a blocked pipe does not stall the watchers."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys

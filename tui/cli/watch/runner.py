@@ -1,7 +1,5 @@
 """Run the watchers of all selected clusters on one event loop, alongside the metrics server."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import sys

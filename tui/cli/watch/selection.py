@@ -1,7 +1,5 @@
 """Select the clusters to watch from the command-line options."""
 
-from __future__ import annotations
-
 import io
 import sys
 from collections.abc import Callable, Sequence

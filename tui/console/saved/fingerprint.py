@@ -1,7 +1,5 @@
 """Tells a cluster from an earlier one with the same ID. Compose files often fix the ID of a development cluster."""
 
-from __future__ import annotations
-
 from itertools import islice
 from typing import Final, NamedTuple, Self
 

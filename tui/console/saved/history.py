@@ -1,7 +1,5 @@
 """Joins the events of earlier runs into one history, with a gap wherever no console was running."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,11 +1,9 @@
 """The console's memory of one cluster, which is loaded and saved away from the UI thread."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.events.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
@@ -13,9 +11,7 @@ from ktui.tui.console.saved.fingerprint import Fingerprint
 from ktui.tui.console.saved.history import Period, join_runs, with_history
 from ktui.tui.console.saved.run import FieldChoice, Run, Sort, SortChoice
 from ktui.tui.console.saved.store import RunStore
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.state_publisher import ClusterState
+lazy from ktui.adapters.live.state_publisher import ClusterState
 
 MAX_COMMANDS: Final = 100
 MAX_FIELD_CHOICES: Final = 200
@@ -26,7 +22,7 @@ MAX_BYTES_PER_S: Final = 2_500
 """A large file is saved less often, so that a console writes at most about 200 MB a day."""
 _EXIT_WAIT_S: Final = 1.0
 
-_Loaded = tuple[Sequence[Run], tuple[EventGroup, ...], tuple[Period, ...]]
+type _Loaded = tuple[Sequence[Run], tuple[EventGroup, ...], tuple[Period, ...]]
 
 
 class ConsoleMemory:

@@ -1,7 +1,5 @@
 """What the console remembers of one run."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Final, NamedTuple

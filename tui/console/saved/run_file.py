@@ -1,7 +1,5 @@
 """The file in which one run of the console is saved. Format 1 is a single JSON object."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import Annotated, Final, Literal
@@ -22,7 +20,7 @@ _MAX_TEXT_LENGTH: Final = 300
 _RENAMED_SCREENS: Final = {"moves": "reassignments", "may-stop": "safe-to-stop"}
 """The current name of each screen whose sort order an earlier release saved under another name."""
 
-_Time = Annotated[float, Meta(ge=0, lt=2.0**33)]
+type _Time = Annotated[float, Meta(ge=0, lt=2.0**33)]
 """Seconds since the epoch that can be displayed as a date."""
 
 

@@ -1,22 +1,18 @@
 """The directory that holds the saved runs of one cluster. No failure here may stop the console."""
 
-from __future__ import annotations
-
 import hashlib
 import logging
 import os
 import shutil
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.common.state_directory import (
     StateFile,
 )
 from ktui.tui.console.saved.run import Run
-
-if TYPE_CHECKING:
-    from ktui.tui.console.saved.run_file import SavedRun
+lazy from ktui.tui.console.saved.run_file import SavedRun, decode_run, encode_run
 
 log = logging.getLogger(__name__)
 
@@ -37,9 +33,6 @@ class RunStore:
 
     def load(self) -> list[Run]:
         """Return the runs that are readable and within the limits, and delete those past the limits."""
-        # Imported here, so that the UI thread never waits for msgspec.
-        from ktui.tui.console.saved.run_file import SavedRun, decode_run
-
         runs = []
         room = MAX_BYTES
         for number, (path, size) in enumerate(_newest_first(self._directory)):
@@ -59,8 +52,6 @@ class RunStore:
 
     def save(self, run: Run) -> int:
         """Write the current run's file and return its size, or log once why that is impossible."""
-        from ktui.tui.console.saved.run_file import SavedRun, encode_run
-
         self._file = self._file or StateFile(self._directory / f"{os.urandom(8).hex()}.json", SavedRun)
         self._file.save(encode_run(run))
         with suppress(OSError):

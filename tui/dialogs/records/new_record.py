@@ -1,17 +1,13 @@
 """Validation of the produce form's input, and its conversion to a record."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.changes.operations.produce import HEADERS, ProduceProgress
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import parse_header
 from ktui.adapters.records.writing.new_records import Header, NewRecord
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
+lazy from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
 
 TEXT: Final = "text"
 TOMBSTONE: Final = "null (tombstone)"

@@ -1,11 +1,8 @@
 """The form that produces one record through the change executor and reports its partition and offset."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Confirmation
 from ktui.adapters.changes.harms import Harm, HarmKind, harms_to_confirm
@@ -24,10 +21,10 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 from ktui.widgets.text.cells import TextRun, Tone, line
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.records.encoding.topic_encoders import TopicEncoders, load_file_encoders
+lazy from ktui.adapters.schemas.plain_records import describe_unencoded, look_up_schemas
+lazy from ktui.adapters.schemas.subjects import call_registry
 
 
 @frozen
@@ -102,8 +99,6 @@ class ProduceForm(FormScreen):
 
     async def _schema_warning(self, record: NewRecord) -> str:
         """Return a warning, once, if the topic has a schema that the record lacks."""
-        from ktui.adapters.schemas.plain_records import describe_unencoded, look_up_schemas
-
         if self._accepts_plain_text or not self._state.settings.schema_registry:
             return ""
         schemas = await run_on_feed(
@@ -129,8 +124,6 @@ class ProduceForm(FormScreen):
         files = self._state.settings.schema_files
         if not files:
             return None
-        from ktui.adapters.records.encoding.topic_encoders import load_file_encoders
-        from ktui.adapters.schemas.subjects import call_registry
 
         return await call_registry(partial(load_file_encoders, files, self._topic))
 

@@ -1,9 +1,7 @@
 """The base class for the ACL, SCRAM user and quota screens."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from ktui.adapters.acls.queries import has_no_authorizer
 from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
@@ -16,9 +14,7 @@ from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.rows import Row, RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 5.0
 

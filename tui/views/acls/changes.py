@@ -1,7 +1,5 @@
 """Opens the dialogs that create and delete ACLs. Each function runs in a worker."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.tui.actions.selection import Selection

@@ -1,7 +1,5 @@
 """Formats ACLs as table rows, and shows and explains each principal's access to a topic."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from functools import cache, cached_property
 from typing import Final

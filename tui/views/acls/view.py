@@ -1,9 +1,6 @@
 """The screen that lists ACLs."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
-from typing import TYPE_CHECKING
 
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.queries import fetch_acls
@@ -15,9 +12,7 @@ from ktui.tui.views.acls import rows as acl_rows
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.widgets.tables.rows import RowModel
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 
 class AclsView(AccessView[AclEntry]):

@@ -1,7 +1,5 @@
 """Builds the detail panel of the broker list: the broker's unhealthy partitions, or else its largest topics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Builds the broker table's columns, rows and title, and the controller summary below it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

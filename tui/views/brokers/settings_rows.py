@@ -1,7 +1,5 @@
 """Formats a broker's configs as table rows and its log directories as lines."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Final
 

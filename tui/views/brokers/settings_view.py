@@ -1,9 +1,7 @@
 """The tab of a broker's page that shows its configs, their sources and its log directories."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual import on
 from textual.widget import Widget
@@ -29,12 +27,10 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 15.0
-BrokerConfigs = tuple[int, Mapping[str, ConfigValue]]
+type BrokerConfigs = tuple[int, Mapping[str, ConfigValue]]
 """A broker ID and that broker's configs by name."""
 
 

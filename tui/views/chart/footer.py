@@ -1,7 +1,5 @@
 """The lines below a chart: the values at the cursor, and the state of its past."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator
 

@@ -1,12 +1,9 @@
 """Loads the past of the topics in a chart."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from textual.widget import Widget
 
@@ -22,9 +19,7 @@ from ktui.tui.text.chart_data import (
     named_series_keys,
     subject_topics,
 )
-
-if TYPE_CHECKING:
-    from ktui.adapters.rates.past.history import TrafficQuery
+lazy from ktui.adapters.rates.past.history import TrafficQuery
 
 
 class ChartPast:
@@ -86,8 +81,6 @@ class ChartPast:
 
 def _query(topics: Sequence[Topic], keys: Sequence[RateKey], span: ChartSpan, now_ms: int) -> TrafficQuery:
     """Return the query for those of a chart's topics and partitions that exist."""
-    from ktui.adapters.rates.past.history import TrafficQuery
-
     sizes = {topic.name: topic.partition_count for topic in topics}
     series: dict[RateKey, list[tuple[str, int]]] = {}
     for key in keys:

@@ -1,7 +1,5 @@
 """The screen that charts message and byte rates over time."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC
@@ -29,6 +27,7 @@ from ktui.tui.views.view import View
 from ktui.widgets.charts.chart_data import ChartData
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, TextRun, Tone
+lazy from ktui.widgets.charts.chart import Chart
 
 _SPAN_STEPS: Final = {"zoom-in": -1, "zoom-out": 1}
 _BEFORE_CHANGE_S: Final = 30
@@ -71,8 +70,6 @@ class ChartView(View):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        # Imported on first use, so that the console starts faster.
-        from ktui.widgets.charts.chart import Chart
 
         self._chart = Chart(glyphs=state.glyphs)
         self._chart.can_focus = True

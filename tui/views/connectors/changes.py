@@ -4,11 +4,9 @@ Pause, resume and restart are applied immediately, because they are harmless or 
 open a dialog, and so does any change to marked connectors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui.adapters.changes.batch import ChangeBatch, batch_or_single
 from ktui.adapters.changes.change import NO_CONFIRMATION
@@ -44,12 +42,10 @@ from ktui.tui.views.connectors.forms import (
     cleared_configs,
 )
 from ktui.widgets.forms.form import FormScreen, Values
+lazy from ktui.adapters.live.connect import LiveCluster
 
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-
-ConnectorCommand = Callable[[DialogHost, Selection], Awaitable[Any]]
-ConnectorChangeFactory = Callable[[ConnectWorker, str], ConnectorChange]
+type ConnectorCommand = Callable[[DialogHost, Selection], Awaitable[Any]]
+type ConnectorChangeFactory = Callable[[ConnectWorker, str], ConnectorChange]
 NO_CONNECTOR_SELECTED: Final = "No connector is selected."
 
 

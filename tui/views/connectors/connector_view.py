@@ -1,11 +1,9 @@
 """The screen that shows one connector's tasks, stack traces, topics, offsets and config."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from enum import StrEnum
 from functools import partial
-from typing import TYPE_CHECKING, Any, ClassVar, Final
+from typing import Any, ClassVar, Final
 
 from textual import on
 
@@ -40,10 +38,9 @@ from ktui.tui.views.tabbed_view import TabbedView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row, TupleModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.connectors.failed_record import FailedRecordLocation
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.connectors.clusters import worker_at
+lazy from ktui.adapters.connectors.failed_record import FailedRecordLocation, find_failed_record
+lazy from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 5.0
 
@@ -131,8 +128,6 @@ class ConnectorView(TabbedView):
 
     async def _fetch_tab(self, tab: ConnectorTab, key: str, cluster: LiveCluster) -> Any:
         """Fetch the connector's active topics, offsets or config from the Connect worker, depending on the tab."""
-        from ktui.adapters.connectors.clusters import worker_at
-
         connector = self.state.connectors.by_name[key]
         worker = worker_at(cluster.target, connector.connect)
         if tab is ConnectorTab.TOPICS:
@@ -363,6 +358,4 @@ async def _find_failing_record(
     cluster: LiveCluster, connector: Connector, trace: str
 ) -> FailedRecordLocation | None:
     """Locate the record on which a task failed, or return None if it cannot be identified."""
-    from ktui.adapters.connectors.failed_record import find_failed_record
-
     return await find_failed_record(cluster.pool, cluster.publisher.snapshot(), connector, trace)

@@ -1,7 +1,5 @@
 """The forms that create a connector and edit its config. Validation errors appear next to their fields."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Final
 
@@ -21,8 +19,8 @@ from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 from ktui.widgets.text.cells import TextRun, Tone, line
 
-ConnectorFormValues = Mapping[str, str]
-ConfigValidator = Callable[[ConnectorFormValues], Awaitable[object]]
+type ConnectorFormValues = Mapping[str, str]
+type ConfigValidator = Callable[[ConnectorFormValues], Awaitable[object]]
 """A callback that has the Connect worker validate the form's values. It raises AdapterError on failure."""
 NAME_FIELD: Final = " name"
 EXTRA_CONFIGS_FIELD: Final = " more"

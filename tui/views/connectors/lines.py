@@ -1,7 +1,5 @@
 """Formats connector states and details for both the console and the command line."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 

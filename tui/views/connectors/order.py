@@ -1,7 +1,5 @@
 """Sorts connectors by severity: failed connectors first, then lagging sinks, even if they are paused."""
 
-from __future__ import annotations
-
 from ktui.adapters.connectors.model import FIRST_HEALTHY_RANK, Connector, connector_sort_key
 from ktui.adapters.groups.model import GroupDetail
 from ktui.tui.cells.lag_cells import is_late

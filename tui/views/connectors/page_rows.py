@@ -1,7 +1,5 @@
 """Builds the title, the summary and the rows of each tab for the connector screen."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
@@ -49,7 +47,7 @@ OFFSET_COLUMNS: Final = (
 CONNECTOR_ROW_KEY: Final = -1
 """The key of the connector's own row in the task table."""
 _MAX_CAUSES: Final = 3
-TextPredicate = Callable[[str], bool]
+type TextPredicate = Callable[[str], bool]
 
 
 def title(name: str, connector: Connector | None) -> Line:

@@ -1,7 +1,5 @@
 """Builds and sorts the rows of the connector list, including the consumer lag of sinks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """What a connector's row stands for."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.topics import TopicMap

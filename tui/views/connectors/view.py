@@ -1,7 +1,5 @@
 """The screen that lists Kafka Connect connectors."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """The form and the confirmation dialog for sending dead letters back."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

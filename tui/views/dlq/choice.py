@@ -1,7 +1,5 @@
 """The picker that lists possible dead-letter topics."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import ClassVar
 

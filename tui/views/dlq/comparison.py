@@ -1,7 +1,5 @@
 """Shows why a dead letter failed, and compares it side by side with its original record."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple

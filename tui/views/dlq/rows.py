@@ -1,7 +1,5 @@
 """Formats dead letters and their causes as table rows."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 from typing import Final, NamedTuple
 

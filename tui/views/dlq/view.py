@@ -1,9 +1,7 @@
 """The screen that shows a topic's dead letters."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from textual import on
 
@@ -40,9 +38,7 @@ from ktui.tui.views.topics.page.dead_letter_note import find_dead_letter_connect
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, Row, RowModel, TupleModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 3.0
 PAIR_PERIOD_S: Final = 60.0

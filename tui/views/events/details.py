@@ -1,7 +1,5 @@
 """Builds the lines below the event table with the selected row's details."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Points from the Events screen, which lists changes to metadata, to recent changes in traffic and consumer groups."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What is known about the time before the console opened: one line below the event table, and the rest in the help."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Filters the timeline and presents it as rows: one per event group, followed by its events if it is expanded."""
 
-from __future__ import annotations
-
 import sys
 from array import array
 from bisect import bisect_left, bisect_right

@@ -1,7 +1,5 @@
 """What an event or a group of events is about."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 

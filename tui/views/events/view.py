@@ -1,7 +1,5 @@
 """The screen that lists cluster events grouped by cause, and exports them to files."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from functools import partial

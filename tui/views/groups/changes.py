@@ -1,7 +1,5 @@
 """Opens the dialogs that reset offsets and delete consumer groups. Each function runs in a worker."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.groups.reset_change import SKIP_LABEL, TIME_LABEL
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.groups.model import LagStatus

@@ -1,9 +1,7 @@
 """The configs tab of a group's screen."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.requests.config_values import ConfigValue
@@ -14,9 +12,7 @@ from ktui.tui.text.setting_rows import config_rows
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.widgets.tables.rows import TupleModel
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 _PERIOD_S: Final = 15.0
 

@@ -1,7 +1,5 @@
 """Builds the detail panel of the group list: the selected group's warnings, partitions and lag chart."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple

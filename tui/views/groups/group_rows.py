@@ -1,7 +1,5 @@
 """Builds the title, the summary and the partition and member rows for a single consumer group."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final

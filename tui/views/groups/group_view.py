@@ -1,7 +1,5 @@
 """The screen that shows one consumer group's offsets, members and configs, and exports its offsets."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from enum import StrEnum
 from typing import ClassVar, Final

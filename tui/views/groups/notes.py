@@ -1,7 +1,5 @@
 """Formats warnings and advice about a consumer group's offsets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from math import inf
 from typing import Final
@@ -25,7 +23,7 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 
 MAX_LISTED_PARTITIONS: Final = 3
 _NEAR_SIZE: Final = 0.8
-RetentionLookup = Callable[[str], float | None]
+type RetentionLookup = Callable[[str], float | None]
 """A function that returns a topic's retention time in seconds, or None if it is unknown or not time-based."""
 
 

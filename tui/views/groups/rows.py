@@ -3,8 +3,6 @@
 Every group's name is known, but its other columns may be loaded only once it is visible.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """Chooses, orders and searches the actions on the help page."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 

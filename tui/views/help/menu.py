@@ -1,7 +1,5 @@
 """The one-page help, which is also a searchable menu of the current screen's actions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from math import ceil
 from typing import ClassVar, Final

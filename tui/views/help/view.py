@@ -1,7 +1,5 @@
 """The help screen and the functions that generate its text from the command and permission registries."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import ClassVar, Final
 

@@ -1,12 +1,10 @@
 """Checks the flows between the console's cluster and another profile. It runs on the feed's thread."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from contextlib import AsyncExitStack
 from dataclasses import replace
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.mirror_topics import parse_mirror_topic
@@ -18,9 +16,7 @@ from ktui.adapters.topics.diff.side import Side
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.profiles.connection import unattended_connection_config
 from ktui.tui.text.mirror import describe_outage
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 
 class PeerReport(NamedTuple):

@@ -1,7 +1,5 @@
 """The rows of the Mirror screen, and the details of the selected topic or group."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

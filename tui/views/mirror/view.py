@@ -1,9 +1,9 @@
 """The view of the Mirror screen."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
+
+lazy from textual.widget import Widget
 
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps, StepTimer
@@ -22,11 +22,7 @@ from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from textual.widget import Widget
-
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 10.0
 RESTS: Final = 5.0

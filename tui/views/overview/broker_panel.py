@@ -1,7 +1,5 @@
 """The Brokers panel of the overview: one line per broker, then the controllers and Kafka versions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

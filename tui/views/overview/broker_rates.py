@@ -1,7 +1,5 @@
 """The message rate that the header shows, as a sparkline, and each broker's part of it."""
 
-from __future__ import annotations
-
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.past.model import APPLICATIONS
 from ktui.adapters.rates.snapshot import RatesSnapshot

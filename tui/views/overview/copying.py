@@ -1,7 +1,5 @@
 """What `y` copies from the Overview."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The Events panel of the overview, which lists recent events, newest first."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator
 from typing import Final, NamedTuple
 

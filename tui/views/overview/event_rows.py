@@ -1,7 +1,5 @@
 """The rows that the Events panel claims. Traffic changes claim none, and only fill those that are left."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.events.event_group import EventGroup

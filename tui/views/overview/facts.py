@@ -1,7 +1,5 @@
 """The data that the overview panels are built from."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The Consumer groups panel of the overview: groups with problems first, then running ones, then the rest."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

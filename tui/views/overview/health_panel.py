@@ -1,7 +1,5 @@
 """The health panel of the overview: the most urgent problem, its impact and the next step, or an all-clear message."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby

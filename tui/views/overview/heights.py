@@ -1,7 +1,5 @@
 """Divides a height among panels by priority."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from enum import Enum, auto

@@ -4,8 +4,6 @@ The panels fill the terminal. If they do not all fit, the least important ones s
 A panel is told what the panels before it show, so that it does not repeat them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Final
@@ -43,7 +41,7 @@ _LEFT_SHARE: Final = 0.44
 _RULE: Final = 1
 _BOX: Final = 2
 
-PanelFactory = Callable[[OverviewFacts, int, int], Panel]
+type PanelFactory = Callable[[OverviewFacts, int, int], Panel]
 """A function that builds a panel from the facts, a width in cells and a number of rows."""
 
 

@@ -1,7 +1,5 @@
 """Chooses the topics that the Overview lists as changed, and those that it lists as the busiest."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The Changed and Busiest topics panels. Their columns depend only on the width, so that a mark moves nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The throughput panels of the overview: the cluster's message rate and the busiest or largest topics."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The view of the Overview screen."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Tracks which of the visible partitions changed recently."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Final
 

@@ -1,10 +1,8 @@
 """Opens the dialogs for leader elections and partition reassignments. Each command runs in a worker."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
@@ -28,9 +26,7 @@ from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.partitions.balance.dialog import BatchedRunDialog
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 
 async def elect(app: DialogHost, chosen: Selection) -> None:
@@ -70,7 +66,6 @@ async def move(app: DialogHost, chosen: Selection) -> None:
     If partitions are selected, the form does not ask for topics. The Reassignments screen opens once the
     reassignment is running.
     """
-
     offered = {"topics": ", ".join(map(safe, chosen.topics))}
     topics = [*filter(None, map(app.state.newest.topics.get, chosen.topics or chosen.partitions))]
     if {topic.replication_factor for topic in topics} == {1}:

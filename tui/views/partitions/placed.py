@@ -1,7 +1,5 @@
 """The list of the partitions behind a cell of the placement map."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable
 
 from ktui.adapters.cluster.partitions import Column, column

@@ -1,7 +1,5 @@
 """The columns and rows of the partition table. Rows are built only when they become visible."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Sequence
 from dataclasses import field, replace
 from typing import Final, NamedTuple

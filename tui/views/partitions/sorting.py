@@ -1,7 +1,5 @@
 """Sorts partitions by a column other than the topic name, keeping the first 10,000."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
@@ -17,9 +15,9 @@ from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
 from ktui.widgets.tables.names import NameParts
 
-PartitionSortKey = Callable[[Topic], Sequence[int]]
+type PartitionSortKey = Callable[[Topic], Sequence[int]]
 """A function that ranks all partitions of a topic at once. The smallest rank comes first."""
-OrderEntry = tuple[int, str, int]
+type OrderEntry = tuple[int, str, int]
 """A sort value, a topic name and a partition index."""
 
 _RANKED_REPLICAS: Final = 5

@@ -1,10 +1,7 @@
 """Opens the dialog for an unclean leader election."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.elect_unclean import (
@@ -19,9 +16,7 @@ from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.sanitise import safe
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 
 async def elect(app: DialogHost, chosen: Selection) -> None:

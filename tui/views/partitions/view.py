@@ -1,7 +1,5 @@
 """The live partition tables for the whole cluster and for one broker."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache, partial

@@ -1,7 +1,5 @@
 """Describes the clients that a problem affects: the producers and consumers of its topics, or a group's members."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The topic table for unhealthy topics, with the impact of each topic's worst partition state."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import field
 from typing import Final

@@ -1,7 +1,5 @@
 """The text that `y` copies for a problem. It stands on its own, as in an incident chat."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

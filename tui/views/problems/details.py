@@ -1,7 +1,5 @@
 """The details of the selected problem: its impact, the problems that it causes, and the next step."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The problems that pass a filter, with the reason for each and its effect on what was searched for."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

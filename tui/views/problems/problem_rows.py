@@ -1,7 +1,5 @@
 """The table that lists problems of every kind."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import replace
 from math import isinf

@@ -4,8 +4,6 @@ These are the events of the affected resource or, failing that, the events from 
 began.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import islice
@@ -39,7 +37,7 @@ MAX_SCANNED: Final = 1_000
 _MAX_LISTED: Final = 5
 """The maximum number of entries that are listed individually."""
 _MIN_TITLE_WIDTH: Final = 22
-EventStep = tuple[str, str, str]
+type EventStep = tuple[str, str, str]
 """The time, title and detail of one line in the event list."""
 
 

@@ -1,7 +1,5 @@
 """The table of unhealthy partitions, worst first. Partitions that are only being reassigned come last."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import dataclass, field

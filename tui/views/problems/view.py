@@ -1,7 +1,5 @@
 """The view of the Problems screen, where `tab` cycles through problems, unhealthy topics and unhealthy partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Mapping, Sequence
 from enum import Enum
 from functools import partial

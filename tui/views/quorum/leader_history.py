@@ -1,7 +1,5 @@
 """Derives the history of controller leadership from the timeline, and draws it as a chart or a list."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final

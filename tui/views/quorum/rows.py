@@ -1,10 +1,8 @@
 """Builds the summary and the rows of the quorum screen, for both KRaft and ZooKeeper clusters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.cluster.model import (
     BrokerState,
@@ -45,9 +43,7 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
 from ktui.widgets.tables.rows import Row, cells_in_order
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
-
-if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.connection.server_status import ServerStatus
+lazy from ktui.adapters.zookeeper.connection.server_status import ServerStatus
 
 COLUMNS: Final = (
     ColumnSpec("id", "ID", 5, Align.RIGHT),

@@ -1,9 +1,7 @@
 """The screen that shows the controller quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from textual.widget import Widget
 
@@ -24,10 +22,8 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.zookeeper.connection.server_status import ServerStatus
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.zookeeper.connection.server_status import ServerStatus
 
 _ZOOKEEPER_PERIOD_S: Final = 5.0
 MIN_HISTORY_HEIGHT: Final = 5

@@ -1,7 +1,5 @@
 """Formats client quotas as table rows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Final
 

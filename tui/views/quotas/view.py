@@ -1,8 +1,7 @@
 """The screen that lists client quotas."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
+lazy from collections.abc import Hashable, Mapping
 
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.queries import fetch_quotas
@@ -12,11 +11,7 @@ from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.quotas import rows
 from ktui.widgets.tables.rows import Row
-
-if TYPE_CHECKING:
-    from collections.abc import Hashable, Mapping
-
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 _ROW_COMMANDS: Final = frozenset({"edit-config", "edit-quota", "delete", "delete-quota"})
 

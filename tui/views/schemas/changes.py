@@ -1,7 +1,5 @@
 """Opens the dialogs that change the selected subject. Each command runs in a worker."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation

@@ -1,7 +1,5 @@
 """The rows of the subject table, and the lines that show the selected schema below it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The view of the Schemas screen. Details are requested only for the visible subjects."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import ClassVar, Final

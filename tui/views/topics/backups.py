@@ -1,14 +1,12 @@
 """Opens the dialogs that back up and restore a topic. Each command runs in a worker."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time
 from collections.abc import Awaitable
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.changes.backups import back_up_by_name, last_backup, track_backup
 from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
@@ -35,9 +33,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.confirm import Notice
 from ktui.widgets.forms.form import FormScreen, Values
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 _FILE: Final = Field("file", "File", read=parse_path, is_needed=True, hint="a new file")
 _RATE: Final = Field(

@@ -1,7 +1,5 @@
 """What the topic list shares with the totals by prefix: their locations, their tab line and the totals in the title."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot

@@ -1,7 +1,5 @@
 """Finds the changes in the topics' byte rates. Only a list that is sorted by bytes shows them, and pays for them."""
 
-from __future__ import annotations
-
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.changes import ChangeFinder
 from ktui.adapters.rates.snapshot import RatesSnapshot

@@ -1,12 +1,10 @@
 """Opens the dialogs that create, change and delete topics. Each command runs in a worker."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.batch import MAX_BATCH_SIZE, batch_or_single
@@ -43,9 +41,8 @@ from ktui.tui.views.topics.edit_config import (
 )
 from ktui.widgets.forms.form import FormScreen
 from ktui.widgets.text.cells import TextRun, Tone, line
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.polling.topic_details import fetch_topic_details
 
 POLL_INTERVAL_S: Final = 0.05
 _CONTINUE: Final = "continue without them"
@@ -272,7 +269,6 @@ async def _fetch_source_topic(state: ConsoleState, like: str | None) -> SourceTo
     topic = None if like is None else state.newest.topics.get(like)
     if topic is None:
         return None
-    from ktui.adapters.polling.topic_details import fetch_topic_details
 
     try:
         details = await asyncio.wait_for(

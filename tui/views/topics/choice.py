@@ -1,7 +1,5 @@
 """The topic picker of the Records screen."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """The columns of the topic table. `TABLE`, at the end, declares each one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
 from dataclasses import field, replace
 from functools import lru_cache

@@ -1,10 +1,7 @@
 """Reads the configs of all topics for a `config:` filter, and only while there is one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
-from typing import TYPE_CHECKING
 
 from textual.widget import Widget
 
@@ -15,9 +12,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.topic_configs import TopicConfigs
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.periodic_reader import PeriodicReader
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 
 class ConfigFilterReader:

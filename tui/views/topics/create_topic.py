@@ -1,10 +1,8 @@
 """The form that creates a topic."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, ClassVar, Final
+from typing import Any, ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
@@ -44,10 +42,7 @@ from ktui.widgets.forms.form import TALL_TERMINAL_ROWS, FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldSpec
 from ktui.widgets.forms.inputs import LinesInput
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-
+lazy from ktui.adapters.live.connect import LiveCluster
 
 _DEFAULT: Final = "broker default"
 _SAFER: Final = "safer than the broker default of 1"

@@ -1,7 +1,5 @@
 """The dialogs that delete topics, after showing what would be lost."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import ClassVar, Final

@@ -1,7 +1,5 @@
 """The dialogs that create and delete a topic in `ktui demo`. They work as usual until the change would be sent."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

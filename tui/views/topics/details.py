@@ -1,7 +1,5 @@
 """The pane below the topic table: the selected topic's chart, consumers, newest records and partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import field, replace
 from datetime import tzinfo

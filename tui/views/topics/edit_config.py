@@ -1,7 +1,5 @@
 """The form that edits topic, broker and group configs, with name completion and the broker's documentation."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace

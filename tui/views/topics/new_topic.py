@@ -1,7 +1,5 @@
 """Parses and validates the values of the topic creation form, using the operation's field definitions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,11 +1,9 @@
 """Reads the newest records of the selected topic for the details pane."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from importlib import import_module
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widget import Widget
 
@@ -19,11 +17,13 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.records.decoding.decoder import Decoder
-    from ktui.adapters.records.reading.newest import RecentRecords
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.records.decoding.decoder import Decoder
+lazy from ktui.adapters.records.decoding.format_sample import sample_records
+lazy from ktui.adapters.records.reading.newest import RecentRecords, fetch_recent_records
+lazy from ktui.tui.views.records.tail.json_columns import JsonColumns
+lazy from ktui.tui.views.records.tail.lines import TailLineFormatter
+lazy from ktui.tui.views.records.tail.read_options import create_decoder
 
 SETTLE_DELAY_S: Final = 0.5
 """How long the cursor must stay on a topic before its records are read."""
@@ -91,8 +91,6 @@ class NewestRecords:
         The reading and decoding code is imported here, on the feed's thread, so that the screen does not wait
         for it.
         """
-        from ktui.adapters.records.reading.newest import fetch_recent_records
-
         import_module("ktui.tui.views.records.tail.lines")
         topic = self._settled_topic
         previous = self._result
@@ -121,10 +119,6 @@ class NewestRecords:
         head = (_INDENT, title, TextRun(f"{coverage}  ", Tone.MUTED))
         if not result.records:
             return ((*head, TextRun("none found", Tone.MUTED)),)
-        from ktui.adapters.records.decoding.format_sample import sample_records
-        from ktui.tui.views.records.tail.json_columns import JsonColumns
-        from ktui.tui.views.records.tail.lines import TailLineFormatter
-        from ktui.tui.views.records.tail.read_options import create_decoder
 
         self._decoder = self._decoder or create_decoder(self._state.settings, self._changed, AUTO_FORMATS)
         self._decoder.samples = sample_records(result.records[0].topic, result.records)

@@ -1,7 +1,5 @@
 """Ranks topics by message rate, so that they keep their place among equals and while a leader does not respond."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.rates.changes import Changes

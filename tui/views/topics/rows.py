@@ -1,7 +1,5 @@
 """The rows of the topic table, which are built only when they become visible."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from typing import Final, Protocol
 

@@ -4,8 +4,6 @@ Their width depends only on the terminal and the other columns. A mark shortens 
 row, so no column ever moves for a mark.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """The view of the Topics screen."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from dataclasses import replace
 from math import inf, isclose

@@ -1,7 +1,5 @@
 """The rows of the transaction table, and the details of the selected transaction."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator
 from typing import Final
 

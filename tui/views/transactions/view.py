@@ -1,7 +1,5 @@
 """The view of the Transactions screen."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """The rows and details of the upgrade screen. Each step is followed by the findings to resolve before it."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 from typing import Final, NamedTuple
 

@@ -1,13 +1,12 @@
 """The view of the upgrade screen."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Hashable, Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from textual import on
+lazy from textual.widget import Widget
 
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.cluster.model import ReadFailure
@@ -33,11 +32,7 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone, plain
-
-if TYPE_CHECKING:
-    from textual.widget import Widget
-
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 30.0
 RESTS: Final = 20.0

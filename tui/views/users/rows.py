@@ -1,7 +1,5 @@
 """The columns and rows of the SCRAM user table."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Final
 

@@ -1,9 +1,7 @@
 """The view of the SCRAM users screen."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from ktui.adapters.acls.model import ScramUser
 from ktui.adapters.acls.queries import fetch_users
@@ -14,9 +12,7 @@ from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.users import rows
 from ktui.widgets.tables.rows import Row
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 _USER_COMMANDS: Final = frozenset({"edit-config", "set-password", "delete", "delete-user"})
 

@@ -1,7 +1,5 @@
 """Ends a run early: cancels its moves in flight and removes its throttles. Completed moves stay in place."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import Final
 

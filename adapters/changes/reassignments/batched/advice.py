@@ -1,7 +1,5 @@
 """The advice for an unfinished run."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, RESUME_COMMAND
 
 

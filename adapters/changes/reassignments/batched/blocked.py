@@ -5,8 +5,6 @@ those that the partition already had. KRaft's rule depends on the version: Kafka
 if the replication factor decreases. The state is therefore observed rather than predicted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView

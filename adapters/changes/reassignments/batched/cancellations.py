@@ -1,7 +1,5 @@
 """Distinguishes the cancellation of some of a run's moves from that of all, with which another operator stops it."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Reads the state of the cluster that decides whether moves have ended and whether more may start."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Container, Iterator, Mapping
 from functools import partial

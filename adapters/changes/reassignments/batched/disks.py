@@ -4,8 +4,6 @@ Under any limit, a move is cancelled if the free space is below `_RESERVE_SHARE`
 below twice the size of the broker's incoming replicas.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Collection, Iterable, Mapping

@@ -1,7 +1,5 @@
 """Checks that a drained broker is empty. Topics can get replicas there at any time, unless it is cordoned."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Prepares the rollback of a run that has ended."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The state of a batched reassignment: its moves, how far each has got, and the throttles that it has set."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """Finds, locks and writes the journal of a batched reassignment."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Callable, Iterator

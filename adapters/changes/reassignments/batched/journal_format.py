@@ -1,7 +1,5 @@
 """Converts a journal to and from JSON."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Measures the progress of a run: bytes copied, the rate, the time left, and whether the throttle is too low."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, deque
 from collections.abc import Collection, Iterable, Mapping

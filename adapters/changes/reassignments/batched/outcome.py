@@ -1,7 +1,5 @@
 """The messages about a run that has ended or was interrupted."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Chooses the moves to start next, so that no broker has more than its share of incoming or outgoing moves."""
 
-from __future__ import annotations
-
 import heapq
 from collections import Counter, deque
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Sets a run's throttle rate on brokers, and afterwards restores the rates that still have the run's value."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Counts how often someone else has removed a run's throttle, so that ktui does not fight another tool over it."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Iterable, Mapping
 

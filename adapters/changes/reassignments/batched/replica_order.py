@@ -4,8 +4,6 @@ Kafka lists the target replicas first during a move, and a cancellation only dro
 from 1,2 to 3,2 therefore ends as 2,1, with another preferred leader.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 
 from ktui.adapters.changes.operation import ApplyContext

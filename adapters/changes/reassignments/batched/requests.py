@@ -1,7 +1,5 @@
 """Sends the requests that start, direct, cancel and follow up moves. Each is safe to send again."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Runs the moves of a journal to their end, pausing while the cluster is unhealthy or cannot be read."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

@@ -1,7 +1,5 @@
 """Advances the moves of a run by one round: notes those that have ended, and starts the next ones."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Mapping
 from functools import partial

@@ -3,8 +3,6 @@
 In ZooKeeper mode, a broker that is down when a move completes never gets the request to delete its replica.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ point. Only the partitions in flight are listed on their topics, because a throt
 replica that is recovering from a restart.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Final
 
@@ -39,7 +37,7 @@ from ktui.adapters.partitions.model import Move
 
 _SWEEP_FACTOR: Final = 50
 """The time within which removals from several brokers count as one, as a multiple of the usual poll interval."""
-_Entries = Mapping[str, tuple[str, ...]]
+type _Entries = Mapping[str, tuple[str, ...]]
 """The throttled-replica entries of one topic, by config."""
 
 

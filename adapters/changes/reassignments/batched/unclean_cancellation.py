@@ -6,8 +6,6 @@ allows unclean elections. It then declares the first original replica in sync, e
 in sync, and also when another reassignment replaces the running one (`KafkaController.updateCurrentReassignment`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Final
 
@@ -31,7 +29,7 @@ ALLOW_UNCLEAN: Final = Field(
     is_for_shell=True,
 )
 _UNCLEAN: Final = "unclean.leader.election.enable"
-_Originals = Mapping[TopicPartition, Collection[int]]
+type _Originals = Mapping[TopicPartition, Collection[int]]
 """The replicas that each partition had before its reassignment."""
 
 

@@ -1,7 +1,5 @@
 """Decides from the cluster's state whether a move may start, how it has ended, and whether the run must pause."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from enum import StrEnum
 from typing import Final, NamedTuple

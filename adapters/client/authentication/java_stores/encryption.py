@@ -4,8 +4,6 @@ Current versions of keytool and OpenSSL write PBES2 with AES (RFC 8018). Java 8 
 40-bit RC2 (RFC 7292, appendix C). JKS has a scheme of its own.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 from collections.abc import Callable, Iterator, Mapping
@@ -16,7 +14,7 @@ from ktui.adapters.client.authentication.der import INTEGER, SEQUENCE, DerError,
 from ktui.adapters.client.authentication.java_stores.model import StoreError, WorkBudget
 from ktui.adapters.client.authentication.java_stores.rc2 import decrypt_rc2_cbc
 
-_Cipher = tuple[Callable[[bytes, bytes, bytes], bytes], int]
+type _Cipher = tuple[Callable[[bytes, bytes, bytes], bytes], int]
 """A function that decrypts (key, IV, data), and its key length in bytes."""
 
 _JKS_KEY_PROTECTOR: Final = "1.3.6.1.4.1.42.2.17.1.1"

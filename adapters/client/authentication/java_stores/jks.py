@@ -1,7 +1,5 @@
 """Parses the JKS format: a header, a list of keys and trusted certificates, and a SHA-1 digest."""
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 from typing import Final

@@ -1,7 +1,5 @@
 """The content of a Java store, the errors that reading one can raise, and the limits that bound the work."""
 
-from __future__ import annotations
-
 from dataclasses import field
 from typing import Final
 

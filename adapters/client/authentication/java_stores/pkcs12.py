@@ -4,8 +4,6 @@ A file without a MAC, such as the `cacerts` of recent JDKs, has no integrity che
 password is ignored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

@@ -3,8 +3,6 @@
 They use 40-bit keys. `cryptography` offers RC2 only with 128-bit keys.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from typing import Final

@@ -6,8 +6,6 @@ expire is reloaded for every new connection, on the event loop.
 As in Java, a store's trusted certificates and each key's own certificate are trusted, but not the rest of a chain.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 import ssl

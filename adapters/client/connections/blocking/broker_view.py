@@ -1,7 +1,5 @@
 """The requests that the guard sends before a blocking request. The broker serves them all from memory."""
 
-from __future__ import annotations
-
 from dataclasses import field
 from typing import Any, Final
 

@@ -5,8 +5,6 @@ reassignments are queued for the controller's own thread. OffsetCommit and Offse
 version 0, and Metadata only to create topics; ktui sends neither.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping
 from typing import Final

@@ -6,8 +6,6 @@ effect. It also does if the request went to its advertised address and it now re
 brokers, or if ZooKeeper or another broker confirms, at least 20 seconds later, that it is still registered.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time
@@ -62,7 +60,7 @@ class Registrations(NamedTuple):
     brokers: frozenset[int] | None
 
 
-ReadRegistrations = Callable[[], Awaitable[Registrations]]
+type ReadRegistrations = Callable[[], Awaitable[Registrations]]
 """A function that reads the registrations. It raises AdapterError if ZooKeeper is not responding."""
 
 

@@ -1,7 +1,5 @@
 """Tells whether the state directory outlives a run, which the guard's limit on blocked threads depends on."""
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

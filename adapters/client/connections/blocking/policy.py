@@ -5,8 +5,6 @@ therefore sends nothing unless a rule here allows it. While there is evidence of
 A job in a new container has no such evidence, so it skips the reads that it can do without unless ZooKeeper responds.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager

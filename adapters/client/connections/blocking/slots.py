@@ -5,8 +5,6 @@ when the response arrives. A record in an unlocked file is therefore an abandone
 killed or lost the connection. A slot whose file cannot be written lives in memory, for this process only.
 """
 
-from __future__ import annotations
-
 import fcntl
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """Marks the requests of a task, and of the tasks that it starts, as automatic."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The token buckets behind the traffic limit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from time import monotonic
 from typing import Final

@@ -1,7 +1,5 @@
 """Keeps the resources that were recently denied out of automatic requests."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Literal, Protocol

@@ -1,7 +1,5 @@
 """Holds automatic requests until the traffic limit allows them, and counts their bytes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from math import inf

@@ -1,7 +1,5 @@
 """Keeps automatic requests from repeating a handshake that a discovered controller's listener cannot complete."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import Final
 

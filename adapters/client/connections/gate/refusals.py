@@ -1,7 +1,5 @@
 """The memory of refusals, each of which costs the server a line in its log."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from time import monotonic
 from typing import Final

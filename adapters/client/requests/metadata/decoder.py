@@ -1,7 +1,5 @@
 """Decodes Metadata responses into changes. A topic whose bytes match the previous response is not decoded again."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
@@ -20,7 +18,7 @@ from ktui.frozen import frozen, mutable
 
 __all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "run_steps", "split_metadata_header"]
 
-OnPart = Callable[[Sequence[TopicState]], None]
+type OnPart = Callable[[Sequence[TopicState]], None]
 
 _UNCHANGED_PER_STEP: Final = 1024
 """The number of unchanged topics to process between checks of the time budget."""

@@ -1,7 +1,5 @@
 """The parts of a Metadata response other than topics: brokers, cluster ID and controller."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations

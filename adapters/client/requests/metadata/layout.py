@@ -3,8 +3,6 @@
 Source: MetadataResponse.json of Kafka 4.4. Version 0 lacks the controller and is never requested.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from functools import lru_cache

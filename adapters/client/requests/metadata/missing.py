@@ -1,7 +1,5 @@
 """Determines whether topics that a full Metadata response omitted were deleted or are hidden by ACLs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import field
 

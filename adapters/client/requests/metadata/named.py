@@ -1,7 +1,5 @@
 """Requests and decodes the metadata of topics by name. Brokers log a denial only for such a request."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Sends Metadata (3) requests that can never auto-create a topic."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from typing import Final

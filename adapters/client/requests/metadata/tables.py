@@ -1,7 +1,5 @@
 """Converts partitions from wire format to column tables, many at a time where they have the same length."""
 
-from __future__ import annotations
-
 import struct
 import sys
 from array import array

@@ -1,7 +1,5 @@
 """Decodes the topics of a Metadata response into `TopicState` values, and collects their errors separately."""
 
-from __future__ import annotations
-
 import struct
 from array import array
 from collections import Counter

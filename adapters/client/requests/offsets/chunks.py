@@ -1,7 +1,5 @@
 """Splits partitions into chunks, for cases where one request for all of them would be too large."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from ktui.adapters.client.requests.offsets.wire import OffsetsEntry

@@ -3,8 +3,6 @@
 ZooKeeper and the metadata log also list the topics that the principal may not describe.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Iterable
 from typing import Final

@@ -1,7 +1,5 @@
 """ListOffsets (2) for many partitions, with the timestamp of each record found."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Final

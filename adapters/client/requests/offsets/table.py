@@ -1,7 +1,5 @@
 """Incrementally decodes a ListOffsets response into columns. Source: ListOffsetsResponse.json of Kafka 4.4."""
 
-from __future__ import annotations
-
 import struct
 from array import array
 from collections.abc import Sequence

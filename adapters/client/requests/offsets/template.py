@@ -4,8 +4,6 @@ The comparison is exact. A response that differs in anything else is decoded in 
 template.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 

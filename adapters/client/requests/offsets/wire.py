@@ -3,8 +3,6 @@
 Source: ListOffsetsRequest.json and ListOffsetsResponse.json of Kafka 4.4.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas

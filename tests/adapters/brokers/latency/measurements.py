@@ -1,7 +1,5 @@
 """Builds diagnoses from invented measurements."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Latency from two readings. The files in `metrics/` are excerpts of a real Kafka 4.4 broker's output."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Which broker is blamed for which measurements, and when that becomes a warning."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

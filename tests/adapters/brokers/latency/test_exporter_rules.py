@@ -1,7 +1,5 @@
 """The metric names that widely used JMX exporter rules produce."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

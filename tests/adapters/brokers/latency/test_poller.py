@@ -1,7 +1,5 @@
 """What the latency poller concludes over time."""
 
-from __future__ import annotations
-
 import time
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """A probe times the broker, and not ktui or its quota."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from types import SimpleNamespace

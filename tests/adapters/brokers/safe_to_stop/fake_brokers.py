@@ -1,7 +1,5 @@
 """Fake brokers that each report their own view of the ISRs, the replica sizes and the quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Builds snapshots and runs safe-to-stop checks."""
 
-from __future__ import annotations
-
 from ktui.adapters.brokers.safe_to_stop.stop_check import StopCheck
 from ktui.adapters.cluster.model import ClusterSnapshot
 from tests.adapters.brokers.safe_to_stop.fake_brokers import FakeBrokers

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.brokers.safe_to_stop.catching_up import (

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.brokers.safe_to_stop.eligible import with_eligible
 from ktui.adapters.brokers.safe_to_stop.judge import assess_stop
 from ktui.adapters.brokers.safe_to_stop.model import ReasonKind, UnsafeReason

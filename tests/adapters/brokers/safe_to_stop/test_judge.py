@@ -1,7 +1,5 @@
 """Safe-to-stop verdicts on hand-made snapshots. Broker 1 is assessed unless a test says otherwise."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Which voters count towards the majority. Before Kafka 3.3, their leader reports no times."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import combinations, product
 

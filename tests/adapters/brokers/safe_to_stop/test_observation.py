@@ -1,7 +1,5 @@
 """The node statuses that a rolling restart derives from a snapshot."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

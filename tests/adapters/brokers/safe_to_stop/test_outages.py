@@ -1,7 +1,5 @@
 """An outage that every restart causes blocks the stop, unless the user has accepted it for that topic."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

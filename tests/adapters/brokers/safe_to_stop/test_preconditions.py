@@ -1,7 +1,5 @@
 """A safe-to-stop verdict needs every precondition verified. These cases use hand-made snapshots."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from itertools import combinations, product

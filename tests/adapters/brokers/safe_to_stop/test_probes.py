@@ -1,7 +1,5 @@
 """Safe-to-stop requests: replica listings for hidden topics, and a read that proves ZooKeeper is up."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

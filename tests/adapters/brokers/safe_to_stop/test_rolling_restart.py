@@ -1,7 +1,5 @@
 """Which node a rolling restart advises next, poll by poll."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

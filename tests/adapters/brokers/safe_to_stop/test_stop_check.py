@@ -1,7 +1,5 @@
 """Every live broker is queried twice, and a safe verdict needs all of them."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from itertools import permutations

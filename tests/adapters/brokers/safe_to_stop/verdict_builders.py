@@ -1,7 +1,5 @@
 """Builds the inputs of safe-to-stop verdicts."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.brokers.safe_to_stop.judge import assess_stop

@@ -1,7 +1,5 @@
 """The harms of ACL changes, each beside the harmless change that looks most like it."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.acls.model import CLUSTER_NAME, AclEntry

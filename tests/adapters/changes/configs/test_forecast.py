@@ -1,7 +1,5 @@
 """The harms of config changes, each beside the harmless change that looks most like it."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

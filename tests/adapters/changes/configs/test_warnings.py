@@ -1,7 +1,5 @@
 """A changed default names the topics that inherit it, with the warnings that an override would get."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.operations.alter_config import AlterConfig

@@ -1,7 +1,5 @@
 """What can happen before or during a change. Unless a fault names a topic, it affects partition 0 of `orders`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

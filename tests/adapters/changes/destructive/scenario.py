@@ -3,8 +3,6 @@
 Each record's value is a number that identifies it. Backups are read here without ktui's code.
 """
 
-from __future__ import annotations
-
 import gzip
 import json
 import zlib

@@ -3,8 +3,6 @@
 The rows run on virtual time and need no server, so a failure is never retried.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path

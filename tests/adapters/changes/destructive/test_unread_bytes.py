@@ -1,7 +1,5 @@
 """The size of a log keeps a topic from being deleted when no fetch can tell its damage from compaction."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.guard import GuardName

@@ -1,7 +1,5 @@
 """A simulated cluster with a compacted topic and its dead letters."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.dlq.selection import SendBack
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.kafka_admin import BrokerAdmin

@@ -1,7 +1,5 @@
 """The partition that Java's producer chooses for a key."""
 
-from __future__ import annotations
-
 from aiokafka.partitioner import murmur2
 
 

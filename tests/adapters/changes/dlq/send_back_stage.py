@@ -1,7 +1,5 @@
 """A simulated cluster with dead-letter records to send back."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass, replace
 from pathlib import Path

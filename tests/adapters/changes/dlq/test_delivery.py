@@ -1,7 +1,5 @@
 """Sending back records that their target rejects, or accepts only when they are compressed."""
 
-from __future__ import annotations
-
 import os
 import struct
 import time

@@ -1,7 +1,5 @@
 """A few hot keys at the end of a target must not make `--to` guess its partitioner."""
 
-from __future__ import annotations
-
 from zlib import crc32
 
 import pytest

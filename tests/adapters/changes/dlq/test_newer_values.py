@@ -1,7 +1,5 @@
 """Sending dead letters back to a compacted topic never replaces a newer value without confirmation."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

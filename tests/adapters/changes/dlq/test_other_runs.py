@@ -1,7 +1,5 @@
 """Dead letters that another user or machine has sent back are sent again only with a confirmation."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

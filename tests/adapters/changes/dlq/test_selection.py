@@ -1,7 +1,5 @@
 """Which dead letters are sent, to which topic and partition, and what the plan says about it."""
 
-from __future__ import annotations
-
 import json
 import os
 import struct

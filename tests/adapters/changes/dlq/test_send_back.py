@@ -1,7 +1,5 @@
 """Sending dead letters back: the plan, skipped records, and resuming after an interruption."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

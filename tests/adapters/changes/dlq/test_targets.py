@@ -1,7 +1,5 @@
 """Choosing the target partition for a dead letter."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from dataclasses import replace

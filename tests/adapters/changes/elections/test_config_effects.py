@@ -1,7 +1,5 @@
 """The partitions that a new min ISR or unclean elections would affect. Broker 0 is a valid leader."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

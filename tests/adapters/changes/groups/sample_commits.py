@@ -1,7 +1,5 @@
 """Builds offset commits for tests."""
 
-from __future__ import annotations
-
 import struct
 import time
 from array import array

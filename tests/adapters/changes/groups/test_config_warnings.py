@@ -1,7 +1,5 @@
 """The plan of a change to a group's configs."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.operations.alter_config import AlterConfig

@@ -1,7 +1,5 @@
 """Offsets as kafka-consumer-groups writes and reads them, and as spreadsheets save them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """When a commit shows that an empty group is still in use."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.groups.recent_commits import commit_age

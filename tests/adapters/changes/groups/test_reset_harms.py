@@ -1,7 +1,5 @@
 """The harms of offset resets, each beside the harmless reset that looks most like it."""
 
-from __future__ import annotations
-
 import base64
 import json
 import time

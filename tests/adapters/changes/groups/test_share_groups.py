@@ -1,7 +1,5 @@
 """Resetting a share group in the situations that a real coordinator cannot be put in on demand."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """A simulated cluster with consumer groups to change."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The evidence and warnings in the plan to abort a transaction, and the explanation of its outcome."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import Mock
 

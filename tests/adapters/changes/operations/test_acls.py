@@ -1,7 +1,5 @@
 """Creating and deleting ACLs on a simulated cluster."""
 
-from __future__ import annotations
-
 import shlex
 from dataclasses import replace
 from itertools import product

@@ -1,7 +1,5 @@
 """The form, plan and dry run of adding partitions."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 
 import pytest

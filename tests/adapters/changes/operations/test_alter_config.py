@@ -1,7 +1,5 @@
 """Altering configs: ownership, warnings and undo commands."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from unittest.mock import AsyncMock
 

@@ -1,7 +1,5 @@
 """Altering the configs of several topics in one request, with an outcome for each topic."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 
 import pytest

@@ -1,7 +1,5 @@
 """Planning a balance: guards, permissions, the recheck, cancellation and the size of the audit entry."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import threading

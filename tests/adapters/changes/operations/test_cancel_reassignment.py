@@ -1,7 +1,5 @@
 """The plan to cancel reassignments, and its outcome if some of them end first."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import nullcontext
 from dataclasses import replace

@@ -2,8 +2,6 @@
 reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 import pytest

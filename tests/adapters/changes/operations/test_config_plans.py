@@ -1,7 +1,5 @@
 """What a config change reports before anything is changed."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.operations.alter_config import AlterConfig

@@ -2,8 +2,6 @@
 Connect worker.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial

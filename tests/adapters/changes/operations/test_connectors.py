@@ -1,7 +1,5 @@
 """Connector lifecycle changes, verified against the status that the Connect worker reports."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator
 from pathlib import Path

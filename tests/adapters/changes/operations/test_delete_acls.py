@@ -1,7 +1,5 @@
 """The commands and warnings in a plan to delete ACLs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

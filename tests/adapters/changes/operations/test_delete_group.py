@@ -1,7 +1,5 @@
 """Deleting a group, which deletes all its offsets."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.groups import coordinators

@@ -1,7 +1,5 @@
 """The plan to delete a group's offsets."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Deleting several groups with one plan."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor

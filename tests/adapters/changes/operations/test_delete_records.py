@@ -1,7 +1,5 @@
 """The plan to delete records, and its outcome for each partition."""
 
-from __future__ import annotations
-
 import re
 from contextlib import nullcontext
 from dataclasses import replace

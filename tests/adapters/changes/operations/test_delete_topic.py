@@ -1,7 +1,5 @@
 """The backup in a plan to delete a topic, and the explanation of a deletion that does not finish."""
 
-from __future__ import annotations
-
 import time
 from contextlib import nullcontext
 from dataclasses import replace

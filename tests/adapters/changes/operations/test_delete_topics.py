@@ -1,7 +1,5 @@
 """The plan to delete several topics."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from unittest.mock import AsyncMock

@@ -1,7 +1,5 @@
 """The warnings before a user's credentials are deleted."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor

@@ -2,8 +2,6 @@
 describe.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.admin import ClusterInfo

@@ -1,7 +1,5 @@
 """The forecast, the plan and the final check of an unclean leader election."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from contextlib import nullcontext

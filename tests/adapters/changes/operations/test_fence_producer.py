@@ -1,7 +1,5 @@
 """The plan, the retries and the outcome of fencing a producer."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from dataclasses import replace
 from unittest.mock import AsyncMock, Mock

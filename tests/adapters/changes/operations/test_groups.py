@@ -1,7 +1,5 @@
 """Resetting and deleting offsets, and deleting groups, on a simulated cluster."""
 
-from __future__ import annotations
-
 import time
 from datetime import timedelta, timezone
 from typing import Any

@@ -1,7 +1,5 @@
 """A change that is already in effect is not a failure, so that scripts can be rerun."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.change import Change

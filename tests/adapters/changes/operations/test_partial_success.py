@@ -1,7 +1,5 @@
 """Partially applied changes report both parts, and a part that was never sent is not unknown."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The harms of changes to partitions and replicas, each beside the harmless change that looks most like it."""
 
-from __future__ import annotations
-
 from contextlib import asynccontextmanager
 from types import SimpleNamespace
 from unittest.mock import AsyncMock

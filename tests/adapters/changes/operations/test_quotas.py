@@ -1,7 +1,5 @@
 """Setting and deleting quotas on a simulated cluster."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Callable, Mapping
 from typing import Any

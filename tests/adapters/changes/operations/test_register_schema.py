@@ -1,7 +1,5 @@
 """Registering a schema, with the outcome taken from the registry's responses."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

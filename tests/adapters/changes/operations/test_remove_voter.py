@@ -1,7 +1,5 @@
 """The warnings, advice and evidence of removing a voter."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """What the plan of an offset reset selects, shows and warns about."""
 
-from __future__ import annotations
-
 import re
 from contextlib import nullcontext
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The target, refusals and warnings of a plan to restore a topic."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import AsyncMock, Mock
 

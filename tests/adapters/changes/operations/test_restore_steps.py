@@ -1,7 +1,5 @@
 """A restore whose target differs from what its plan predicted."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from contextlib import nullcontext

@@ -1,7 +1,5 @@
 """The options, permissions and preconditions of a restore."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """The plan to change the offsets of a connector, and the evidence that it has them."""
 
-from __future__ import annotations
-
 import json
 from contextlib import nullcontext
 from unittest.mock import AsyncMock

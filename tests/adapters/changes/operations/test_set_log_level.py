@@ -1,7 +1,5 @@
 """Setting log levels, and the timers that restore them."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

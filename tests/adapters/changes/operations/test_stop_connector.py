@@ -1,7 +1,5 @@
 """The evidence that a connector has stopped."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.operations.stop_connector import StopConnectorOperation

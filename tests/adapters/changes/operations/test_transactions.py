@@ -1,7 +1,5 @@
 """Aborting a transaction and fencing a producer: what is sent, and when nothing may be sent."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 

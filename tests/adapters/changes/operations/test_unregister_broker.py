@@ -1,7 +1,5 @@
 """The refusals and warnings of unregistering a broker."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """Creating SCRAM users, changing their passwords and deleting them, on a simulated cluster."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

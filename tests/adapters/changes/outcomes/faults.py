@@ -1,7 +1,5 @@
 """Injects faults into each step of a change, whether it is a request to Kafka, Connect or the registry."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Mapping

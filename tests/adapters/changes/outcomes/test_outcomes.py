@@ -2,8 +2,6 @@
 is read from the simulation afterwards. New operations are covered through their examples.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 import re

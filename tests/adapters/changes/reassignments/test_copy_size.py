@@ -1,7 +1,5 @@
 """The reassignment plan states how many bytes each broker receives."""
 
-from __future__ import annotations
-
 from ktui.adapters.changes.reassignments.copy_size import describe_copy_size
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.cluster.model import LogDirUsage

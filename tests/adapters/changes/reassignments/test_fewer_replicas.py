@@ -1,7 +1,5 @@
 """A lower replication factor is checked against min.insync.replicas."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

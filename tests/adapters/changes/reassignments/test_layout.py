@@ -1,7 +1,5 @@
 """Reading the layout that the planner needs, and planning a request on it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Reassignment throttles: the configs set beforehand, and those that remain afterwards."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.reassignments import move_throttle

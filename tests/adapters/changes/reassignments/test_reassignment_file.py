@@ -1,7 +1,5 @@
 """Reassignment files in the format of kafka-reassign-partitions."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

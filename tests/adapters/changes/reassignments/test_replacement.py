@@ -1,7 +1,5 @@
 """Replacing a running reassignment. The KRaft outcomes were observed on Kafka 4.4."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.reassignments.replacement import check_replacements

@@ -1,7 +1,5 @@
 """Throttled replica lists: adding entries, removing entries and detecting malformed lists."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.reassignments.throttled_replicas import (

@@ -1,7 +1,5 @@
 """Which targets would lose or reject the records of a backup."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What a restore's plan says about offsets and about the groups that it skips."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A restore asks only if another cluster's registry may lack one of the backup's schema IDs."""
 
-from __future__ import annotations
-
 import base64
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """A restore checks the configs that the user gives its new topic, as `topic create` does."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor

@@ -1,7 +1,5 @@
 """A restore by a principal that may create and write to a topic, but read no configs."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor

@@ -1,7 +1,5 @@
 """Which config changes get a warning, and which also get a confirmation prompt in a terminal."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock
 
 import pytest

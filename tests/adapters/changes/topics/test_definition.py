@@ -1,7 +1,5 @@
 """Loading definitions of deleted topics from hand-edited files."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

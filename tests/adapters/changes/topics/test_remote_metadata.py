@@ -1,7 +1,5 @@
 """The remote log metadata topic is protected, although brokers do not report it as internal."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

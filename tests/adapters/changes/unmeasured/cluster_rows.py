@@ -1,7 +1,5 @@
 """The harmful changes to partitions, configs, quotas, offsets and ACLs."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Records the reads of a change, and makes one of them fail however often it is repeated."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from enum import Enum

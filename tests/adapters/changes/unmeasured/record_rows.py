@@ -1,7 +1,5 @@
 """The harmful changes that write, copy or delete records."""
 
-from __future__ import annotations
-
 import gzip
 import time
 from dataclasses import replace

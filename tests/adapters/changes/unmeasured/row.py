@@ -1,7 +1,5 @@
 """The type of a row in the table of harmful changes."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

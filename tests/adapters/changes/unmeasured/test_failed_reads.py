@@ -3,8 +3,6 @@
 Each row runs once without a fault, which records its reads. It then runs again for each read and each way to fail.
 """
 
-from __future__ import annotations
-
 import inspect
 import os
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Certificate validity periods, with OpenSSL as the reference."""
 
-from __future__ import annotations
-
 import random
 import ssl
 from pathlib import Path

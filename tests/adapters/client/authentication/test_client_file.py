@@ -1,7 +1,5 @@
 """What a client properties file takes from `KAFKA_OPTS`, and the notes about files that would be misread."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

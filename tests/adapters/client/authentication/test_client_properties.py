@@ -1,7 +1,5 @@
 """Parsing of client.properties into `Security`, and the errors for invalid files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Kafka's file, directory and environment config providers in client properties."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

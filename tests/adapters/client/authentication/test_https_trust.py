@@ -1,7 +1,5 @@
 """Hostname verification for Schema Registry and Kafka Connect."""
 
-from __future__ import annotations
-
 import re
 import ssl
 from pathlib import Path

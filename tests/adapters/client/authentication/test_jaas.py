@@ -1,7 +1,5 @@
 """`sasl.jaas.config` as Java reads it."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.authentication.jaas import parse_jaas

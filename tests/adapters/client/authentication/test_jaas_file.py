@@ -1,7 +1,5 @@
 """The location of the JAAS file in `KAFKA_OPTS`."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.authentication.jaas_file import LOGIN_CONFIG, kafka_opts_jaas_file

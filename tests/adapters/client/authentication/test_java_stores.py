@@ -1,7 +1,5 @@
 """JKS and PKCS12 stores from keytool and OpenSSL: every variant, every password error, the limits, and fuzzing."""
 
-from __future__ import annotations
-
 import random
 import re
 import ssl

@@ -1,7 +1,5 @@
 """An outdated keytab counts as rejected credentials, because retries may lock the account."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 
 import pytest

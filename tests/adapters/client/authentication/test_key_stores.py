@@ -1,7 +1,5 @@
 """Exported certificates and keys are read, or rejected with their format and a fix."""
 
-from __future__ import annotations
-
 import random
 import shlex
 import ssl

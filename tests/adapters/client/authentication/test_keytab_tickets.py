@@ -1,7 +1,5 @@
 """When a keytab is sent to the KDC. `tests/integration/test_kerberos.py` counts the attempts at a real one."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 

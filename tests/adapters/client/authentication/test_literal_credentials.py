@@ -1,7 +1,5 @@
 """librdkafka's credentials have no escapes, in a file or in pasted text. Java's properties keep theirs."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.authentication.client_properties import read_security

@@ -1,7 +1,5 @@
 """A password that is revoked during a burst of authentication attempts causes few rejections."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """AWS IAM authentication: the token is checked against the published signing algorithm."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac

@@ -1,7 +1,5 @@
 """Properties files for librdkafka or Spring, and settings under unexpected names."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

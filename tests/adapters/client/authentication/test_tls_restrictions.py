@@ -1,7 +1,5 @@
 """Protocol versions, cipher suites and revocation lists are enforced in real handshakes."""
 
-from __future__ import annotations
-
 import ssl
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta

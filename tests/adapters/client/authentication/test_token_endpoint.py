@@ -1,7 +1,5 @@
 """OAuth token endpoints with the settings of Kafka 3.1 to 4.4: trust and request content."""
 
-from __future__ import annotations
-
 import re
 import ssl
 import urllib.parse

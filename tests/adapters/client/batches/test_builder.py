@@ -1,7 +1,5 @@
 """Built record batches, checked with independent readers."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """The batch parser and the record reader, compared with aiokafka on the same bytes."""
 
-from __future__ import annotations
-
 import random
 import struct
 import zlib

@@ -1,7 +1,5 @@
 """The batch reader, against logs that aiokafka built and that were then damaged."""
 
-from __future__ import annotations
-
 import random
 import re
 from pathlib import Path

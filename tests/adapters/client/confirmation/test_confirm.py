@@ -1,7 +1,5 @@
 """The client believes the newest metadata, says how well it is supported, and stops using stale brokers."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from dataclasses import replace

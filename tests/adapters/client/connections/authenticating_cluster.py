@@ -1,7 +1,5 @@
 """A stub cluster that requires authentication."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

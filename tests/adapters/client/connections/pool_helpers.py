@@ -1,7 +1,5 @@
 """Builds connection pools over stub brokers."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

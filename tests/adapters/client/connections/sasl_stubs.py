@@ -1,7 +1,5 @@
 """Stub brokers and token endpoints for SASL tests."""
 
-from __future__ import annotations
-
 import ssl
 import struct
 from collections.abc import Iterator

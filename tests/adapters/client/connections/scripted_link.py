@@ -1,7 +1,5 @@
 """A link that returns scripted responses, and a function that encodes them with kio."""
 
-from __future__ import annotations
-
 import io
 from collections.abc import Mapping, Sequence
 from dataclasses import MISSING, fields

@@ -1,7 +1,5 @@
 """Puts stub brokers behind a slow network."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 

@@ -1,7 +1,5 @@
 """A minimal Kafka node for tests, which serves ApiVersions and canned responses by API key."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import struct

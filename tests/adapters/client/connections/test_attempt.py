@@ -1,7 +1,5 @@
 """Connection attempts that a network outage has stranded start over, and their callers do not notice."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest.mock import Mock
 

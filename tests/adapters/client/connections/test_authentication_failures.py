@@ -2,8 +2,6 @@
 are stubs, and time is simulated.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Requests encoded with kio: version negotiation and malformed responses."""
 
-from __future__ import annotations
-
 import os
 import random
 import subprocess

@@ -1,7 +1,5 @@
 """SASL authentication against a stub: what is sent, and the reason given for each failure."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """TLS between the connection and a stub: trust, names, client certificates, and ports of the wrong kind."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Failed connections: whose fault they are, which are retried, and which are logged."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import sys

@@ -1,7 +1,5 @@
 """Frames are reassembled however the byte stream is split."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

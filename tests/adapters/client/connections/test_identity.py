@@ -1,7 +1,5 @@
 """Every new connection is verified to lead to the same cluster before it is used."""
 
-from __future__ import annotations
-
 import ast
 import asyncio
 import contextlib

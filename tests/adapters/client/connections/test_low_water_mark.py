@@ -1,7 +1,5 @@
 """A large response causes few wake-ups, and its last bytes always cause one."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import threading

@@ -1,7 +1,5 @@
 """No change is sent over a connection that a quota has muted."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import fields
 

@@ -2,8 +2,6 @@
 closing.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from functools import partial

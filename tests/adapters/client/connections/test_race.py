@@ -1,7 +1,5 @@
 """Racing attempts: the first success wins, and the others are cancelled or discarded."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

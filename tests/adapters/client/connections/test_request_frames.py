@@ -1,7 +1,5 @@
 """Request and response headers, and the ApiVersions response."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.link import VersionRange

@@ -1,7 +1,5 @@
 """When a connection reads certificates and tokens again, and when it does not."""
 
-from __future__ import annotations
-
 import shutil
 import threading
 import time

@@ -1,7 +1,5 @@
 """Timeouts exclude time spent on authentication, queues, downloads and ktui's own pauses."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

@@ -1,7 +1,5 @@
 """Hung or slowly failing authentication delays only its own broker, and only for a bounded time."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

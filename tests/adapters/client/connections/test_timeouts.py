@@ -1,7 +1,5 @@
 """A request's timeout must not keep its response in memory."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import weakref

@@ -1,7 +1,5 @@
 """Certificates and server contexts for TLS tests."""
 
-from __future__ import annotations
-
 import ssl
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Each offset of a record set is counted once, wherever a read starts and stops."""
 
-from __future__ import annotations
-
 from itertools import combinations
 from unittest.mock import Mock
 

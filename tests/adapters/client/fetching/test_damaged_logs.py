@@ -1,7 +1,5 @@
 """Every reader of a whole partition returns each record or names its offset, whatever the damage."""
 
-from __future__ import annotations
-
 import random
 from contextlib import suppress
 

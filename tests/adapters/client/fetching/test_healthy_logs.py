@@ -1,7 +1,5 @@
 """Logs that look most like damaged ones are read completely, and each of their offsets is accounted for."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """The readers that claim to have read a whole partition, with their results in one form."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 from pathlib import Path

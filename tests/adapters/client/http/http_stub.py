@@ -1,7 +1,5 @@
 """A local HTTP server for tests."""
 
-from __future__ import annotations
-
 import ssl
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Connection reuse, TLS and redirects in the HTTP client."""
 
-from __future__ import annotations
-
 import ssl
 import time
 from pathlib import Path

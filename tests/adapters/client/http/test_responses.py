@@ -1,7 +1,5 @@
 """The meaning of HTTP errors, and how every client waits for a rate limit."""
 
-from __future__ import annotations
-
 import time
 from email.utils import formatdate
 from types import SimpleNamespace

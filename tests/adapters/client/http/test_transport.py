@@ -1,7 +1,5 @@
 """Limits, outcomes, tunnels, the environment's proxies and the default TLS context."""
 
-from __future__ import annotations
-
 import logging
 import os
 import socket

@@ -1,7 +1,5 @@
 """Decompression, checked against the codec libraries and against decompression bombs."""
 
-from __future__ import annotations
-
 import gzip
 import random
 import struct

@@ -1,7 +1,5 @@
 """Every version of the polled messages, compared with kio's writers and readers."""
 
-from __future__ import annotations
-
 import io
 import random
 import uuid

@@ -1,7 +1,5 @@
 """The requests for a broker's loggers."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.blocking.classify import may_block

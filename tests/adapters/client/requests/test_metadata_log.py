@@ -1,7 +1,5 @@
 """Metadata log requests to controllers and their responses, in every version, compared with kio."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The search for the epoch of a replica's last batch, against a model of the broker's leader epoch cache."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from random import Random
 from unittest.mock import Mock, patch

@@ -1,7 +1,5 @@
 """Settings of many topics, against kio on the same bytes."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from contextlib import closing

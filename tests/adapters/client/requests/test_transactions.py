@@ -1,7 +1,5 @@
 """The active producers of a partition, and the transactions of a coordinator."""
 
-from __future__ import annotations
-
 import struct
 from datetime import UTC, datetime, timedelta
 

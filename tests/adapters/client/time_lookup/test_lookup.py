@@ -1,7 +1,5 @@
 """Lookups by time in fake logs that brokers search as Kafka does, compared with a full scan."""
 
-from __future__ import annotations
-
 import random
 from functools import partial
 from typing import Any

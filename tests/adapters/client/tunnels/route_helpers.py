@@ -1,7 +1,5 @@
 """Shared helpers for tests of tunnel routes."""
 
-from __future__ import annotations
-
 import psutil
 
 from ktui.adapters.client.connections.request_frames import RawRequest

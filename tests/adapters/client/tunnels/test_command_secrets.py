@@ -1,7 +1,5 @@
 """A tunnel command that echoes its arguments reveals no secret."""
 
-from __future__ import annotations
-
 import shlex
 
 import pytest

@@ -1,7 +1,5 @@
 """Backoff after rejected credentials at proxies, SSH hosts and registries, on a fake clock."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 

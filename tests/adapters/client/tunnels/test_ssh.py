@@ -1,7 +1,5 @@
 """Tunnels through a real sshd, which resolves names that this machine cannot."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import socket

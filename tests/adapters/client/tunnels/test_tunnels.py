@@ -1,7 +1,5 @@
 """Each kind of tunnel to a broker: the traffic that it carries, and its error messages."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

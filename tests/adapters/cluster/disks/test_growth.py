@@ -1,7 +1,5 @@
 """Forecasting when a disk will be full at its current growth rate."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

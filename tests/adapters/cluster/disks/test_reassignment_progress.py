@@ -1,7 +1,5 @@
 """Reassignments whose new replicas do not grow."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.disks.reassignment_progress import MAX_REPORT_AGE_S, STALLED_AFTER_S
 from ktui.adapters.cluster.events import LogDirsObserved, MovingChanged, TopicsReplaced
 from ktui.adapters.live.problem_detector import ProblemDetector

@@ -1,7 +1,5 @@
 """A running broker whose replicas are out of sync."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Problems of brokers, partitions and disks, detected in snapshots of small clusters."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Problems of controllers and ZooKeeper, detected in hand-built snapshots."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """A broker that keeps dropping out of the cluster."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """No advice names the node that runs the last responding broker, whatever its controller does."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, ControllerProbe, Mode

@@ -1,7 +1,5 @@
 """Notes: informational problems that do not affect the health status."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import permutations
 

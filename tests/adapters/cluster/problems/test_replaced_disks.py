@@ -1,7 +1,5 @@
 """Brokers and controllers that return with a new directory ID."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

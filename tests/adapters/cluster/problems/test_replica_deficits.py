@@ -1,7 +1,5 @@
 """Replica deficits in a large cluster are counted incrementally."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Which broker is blamed for broken replication links, and when waiting is good advice."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 

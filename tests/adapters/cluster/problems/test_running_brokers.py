@@ -1,7 +1,5 @@
 """Brokers whose process runs, although they are unregistered or cut off from the quorum."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Stalled partitions are counted exactly, without classifying those that no silent broker replicates."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from unittest.mock import Mock

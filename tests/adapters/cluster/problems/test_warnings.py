@@ -1,7 +1,5 @@
 """Expiring certificates and leftover throttles: source warnings reported as problems."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import CERTIFICATE, THROTTLE, ClusterSnapshot, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, Severity

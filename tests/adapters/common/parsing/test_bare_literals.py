@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.parsing.json_field_syntax import parse_bare_literal

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.parsing.durations import parse_duration_ms

@@ -1,7 +1,5 @@
 """A simulated KRaft controller that writes the records of faults, and notes what has really happened."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Reads the past from a simulated controller."""
 
-from __future__ import annotations
-
 import time
 
 from ktui.adapters.events.entries import TimelineEntry

@@ -1,7 +1,5 @@
 """Seeded schedules of faults, drains, balancing and cancellations, written as a KRaft controller writes them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Any

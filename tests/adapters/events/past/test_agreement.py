@@ -1,7 +1,5 @@
 """Past events against those of a console that has followed the same metadata log."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from typing import Any

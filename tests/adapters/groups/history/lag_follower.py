@@ -1,7 +1,5 @@
 """Drives the lag history in tests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ktui.adapters.groups.model import PartitionOffset

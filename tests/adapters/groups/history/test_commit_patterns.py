@@ -1,7 +1,5 @@
 """How a group committed before it was watched, and which groups have their log read."""
 
-from __future__ import annotations
-
 from array import array
 from dataclasses import replace
 

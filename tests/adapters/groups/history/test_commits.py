@@ -1,7 +1,5 @@
 """Commits stored in numeric columns."""
 
-from __future__ import annotations
-
 import struct
 
 import pytest

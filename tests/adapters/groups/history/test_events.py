@@ -1,7 +1,5 @@
 """Group events, built from generations and lag periods."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.groups.history.events import GroupEventKind, group_events, members_at

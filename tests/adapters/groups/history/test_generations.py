@@ -1,7 +1,5 @@
 """Generations, built from the metadata records of a group."""
 
-from __future__ import annotations
-
 import struct
 from itertools import count
 

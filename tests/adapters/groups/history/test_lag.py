@@ -1,7 +1,5 @@
 """Historical lag from synthetic end offsets: its cost for brokers, and its limits."""
 
-from __future__ import annotations
-
 import sys
 from array import array
 from collections.abc import Collection, Iterable, Mapping

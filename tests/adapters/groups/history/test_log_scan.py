@@ -1,7 +1,5 @@
 """Scanning an offsets log with gaps, other groups and transactions."""
 
-from __future__ import annotations
-
 import struct
 
 import pytest

@@ -1,7 +1,5 @@
 """The end offsets of partitions at past times."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.history.past_ends import PastEnds
 from tests.adapters.rates.past.logs import FakeLogs

@@ -1,7 +1,5 @@
 """The history of a group says that it kept up only with evidence."""
 
-from __future__ import annotations
-
 import time
 from array import array
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Encodes member assignments."""
 
-from __future__ import annotations
-
 import struct
 
 from kio.schema.consumer_protocol_assignment.v3 import data as assignment_v3

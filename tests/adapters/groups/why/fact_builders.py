@@ -1,7 +1,5 @@
 """Builds the facts of a group at one point in time, from produce rates and commit patterns."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The diagnosis gives advice only with evidence, and names the condition that raised the alert."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.groups.why.facts import Roster

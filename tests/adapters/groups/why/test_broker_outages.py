@@ -1,7 +1,5 @@
 """Unavailable brokers that a group depends on, derived from the cluster snapshot."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure

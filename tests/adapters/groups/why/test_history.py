@@ -1,7 +1,5 @@
 """The history of a group that is kept between polls."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.groups.model import GroupDescription, Member

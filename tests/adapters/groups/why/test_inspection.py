@@ -1,7 +1,5 @@
 """Inspection of one group on a stub broker: its requests, and inconsistent responses."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Mapping
 from contextlib import nullcontext

@@ -1,7 +1,5 @@
 """What the inspector refreshes and caches while a group is watched."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Retention limits, from the configs of a topic."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from itertools import accumulate

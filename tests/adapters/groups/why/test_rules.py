@@ -1,7 +1,5 @@
 """Each rule, on synthetic groups that have its cause and on healthy groups that look similar."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

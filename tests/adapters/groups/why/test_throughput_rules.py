@@ -1,7 +1,5 @@
 """A member that has stopped consuming is stuck, not slow."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.groups.why.finding import LagCause

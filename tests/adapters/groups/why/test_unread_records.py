@@ -1,7 +1,5 @@
 """Reading the next record that a group will consume."""
 
-from __future__ import annotations
-
 from ktui.adapters.groups.why.unread_records import read_next
 from tests.adapters.client.reader_helpers import reader_of
 from tests.support.clusters.simulated.presets import TwoBrokerCluster

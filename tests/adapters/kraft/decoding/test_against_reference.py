@@ -1,7 +1,5 @@
 """The bulk decoders and the image produce the same rows as a simple reference decoder."""
 
-from __future__ import annotations
-
 import random
 from contextlib import suppress
 

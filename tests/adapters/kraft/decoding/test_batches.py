@@ -1,7 +1,5 @@
 """Batch framing, checksums and compression, with truncated and corrupt data."""
 
-from __future__ import annotations
-
 import struct
 import zlib
 

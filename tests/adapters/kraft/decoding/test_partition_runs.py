@@ -1,7 +1,5 @@
 """Partition records are decoded into columns, even among other records."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Sequence
 from typing import Any

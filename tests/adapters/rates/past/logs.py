@@ -1,7 +1,5 @@
 """Fake brokers that search logs by timestamp as Kafka does, and record how they were queried."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter, defaultdict

@@ -1,7 +1,5 @@
 """Past traffic against counting the records, and the load that reading it puts on brokers."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Callable, Coroutine

@@ -1,7 +1,5 @@
 """Stub leaders that serve ListOffsets for their partitions, and can hang or stop."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence

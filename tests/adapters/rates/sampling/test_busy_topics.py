@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from ktui.adapters.cluster.topics import Topic, TopicMap

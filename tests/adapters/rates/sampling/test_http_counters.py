@@ -1,7 +1,5 @@
 """Broker counters over HTTP: valid responses, failures and unrelated content."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 

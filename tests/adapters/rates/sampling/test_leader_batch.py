@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.rates.sampling.leader_batch import build_leader_batches

@@ -1,7 +1,5 @@
 """Rates over a stated time, for commands."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Mapping

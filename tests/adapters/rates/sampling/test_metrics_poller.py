@@ -1,7 +1,5 @@
 """Which metrics endpoints are scraped, and how often."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Throughput against brokers that respond, die, hang, refuse and lose their partitions."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from dataclasses import replace

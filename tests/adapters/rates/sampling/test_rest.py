@@ -1,7 +1,5 @@
 """Work that is skipped while topics are idle or leaders are unreachable."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """The traffic of polling message rates with the default settings."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import struct

@@ -1,7 +1,5 @@
 """Builds groups and connectors, and feeds them to a recorder."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import fields, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Groups, connectors and problems are replayed as they were displayed."""
 
-from __future__ import annotations
-
 import json
 import random
 from dataclasses import replace

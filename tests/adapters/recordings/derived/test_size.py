@@ -1,7 +1,5 @@
 """The size of a recording of two thousand groups that are polled constantly."""
 
-from __future__ import annotations
-
 from copy import copy
 from dataclasses import replace
 from pathlib import Path

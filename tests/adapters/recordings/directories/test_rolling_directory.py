@@ -1,7 +1,5 @@
 """A rolling directory: files rotate, old ones are deleted, and all replay as one recording."""
 
-from __future__ import annotations
-
 import errno
 import shutil
 from pathlib import Path

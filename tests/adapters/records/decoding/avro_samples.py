@@ -1,7 +1,5 @@
 """A sample Avro schema, and records encoded with it."""
 
-from __future__ import annotations
-
 import io
 import struct
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Sample Schema Registry data."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 GUID = UUID("89791762-2336-4186-9674-299b90a802e2")

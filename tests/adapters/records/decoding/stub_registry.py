@@ -1,7 +1,5 @@
 """A minimal read-only schema registry, which imitates different registry versions."""
 
-from __future__ import annotations
-
 import json
 import re
 import threading

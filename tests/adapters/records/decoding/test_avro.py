@@ -1,7 +1,5 @@
 """Avro logical types: valid values are converted, and invalid ones are shown as the underlying type."""
 
-from __future__ import annotations
-
 import io
 import json
 import struct

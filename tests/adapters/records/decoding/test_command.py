@@ -1,7 +1,5 @@
 """Decoder commands, run as real processes."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys

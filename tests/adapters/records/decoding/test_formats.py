@@ -1,7 +1,5 @@
 """Detected and stated formats, their limits, and masks under each of them."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import struct

@@ -1,7 +1,5 @@
 """Kafka's internal records in each value version. The bytes are built by hand."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import random

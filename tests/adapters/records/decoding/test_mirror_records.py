@@ -1,7 +1,5 @@
 """The decoders of MirrorMaker's internal records, against bytes that MirrorMaker 4.3 wrote."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.records.decoding.mirror_records import (

@@ -1,7 +1,5 @@
 """A topic's undecoded keys are all escaped text, or all hexadecimal."""
 
-from __future__ import annotations
-
 import hashlib
 import struct
 from random import Random

@@ -1,7 +1,5 @@
 """Parsing of `.proto` text into descriptors."""
 
-from __future__ import annotations
-
 import base64
 import random
 from dataclasses import replace

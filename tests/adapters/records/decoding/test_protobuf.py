@@ -1,7 +1,5 @@
 """A value with no JSON form leaves the rest of the message readable, and masks still apply."""
 
-from __future__ import annotations
-
 import base64
 import json
 from typing import Any

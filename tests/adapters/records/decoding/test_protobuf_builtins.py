@@ -1,7 +1,5 @@
 """The imports that registries have built in match their published definitions."""
 
-from __future__ import annotations
-
 import base64
 import importlib
 import json

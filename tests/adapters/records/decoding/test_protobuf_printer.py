@@ -1,7 +1,5 @@
 """The planned printer agrees with the library's public function, so a change in its private one is noticed."""
 
-from __future__ import annotations
-
 import json
 import random
 from typing import Any

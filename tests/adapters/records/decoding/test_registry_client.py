@@ -1,7 +1,5 @@
 """Registries of each generation, and addresses with a wrong path."""
 
-from __future__ import annotations
-
 import json
 from contextlib import ExitStack
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Schema files, written by hand or by protoc."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Type names and Connect's logical types are displayed, searched, masked and written back."""
 
-from __future__ import annotations
-
 import io
 import json
 from base64 import b64encode

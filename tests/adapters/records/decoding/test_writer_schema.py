@@ -1,7 +1,5 @@
 """Schema IDs in headers and in payload prefixes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Encoded Avro round-trips through ktui's decoder and fastavro."""
 
-from __future__ import annotations
-
 import io
 import json
 from decimal import Decimal

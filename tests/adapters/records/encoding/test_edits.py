@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json

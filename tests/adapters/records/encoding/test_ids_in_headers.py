@@ -1,7 +1,5 @@
 """Schema IDs in headers: ktui and Confluent's newer serializers read each other's records."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 from uuid import UUID

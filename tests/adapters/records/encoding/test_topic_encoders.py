@@ -1,7 +1,5 @@
 """Encoding of input lines with the latest schemas of a registry."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

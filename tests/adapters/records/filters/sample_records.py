@@ -1,7 +1,5 @@
 """Builds records to match filters against."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.records.record import Record, TimestampType

@@ -1,7 +1,5 @@
 """Text is found however common libraries escape it in JSON."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Hints for valid filters that use the syntax of other tools."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.records.filters.hints import syntax_hint

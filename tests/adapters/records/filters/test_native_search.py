@@ -1,7 +1,5 @@
 """The native byte search never misses a match."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

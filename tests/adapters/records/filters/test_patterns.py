@@ -1,7 +1,5 @@
 """Wildcards and regular expressions without a field, and the suggestions for a filter that matched nothing."""
 
-from __future__ import annotations
-
 import gzip
 import json
 

@@ -1,7 +1,5 @@
 """A trace ID is found in every header format that carries it."""
 
-from __future__ import annotations
-
 import json
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """The bounded counters of frequent and distinct keys."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """The choice of offsets for a sample."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Key samples of a fake cluster, on virtual time: estimates, causes of skew, limits and faults."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

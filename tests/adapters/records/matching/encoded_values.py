@@ -1,7 +1,5 @@
 """Encodes values in each supported format."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import struct

@@ -1,7 +1,5 @@
 """Field filters agree with a reference evaluator. It parses nothing: each value is generated with its meaning."""
 
-from __future__ import annotations
-
 import json
 import operator
 import re

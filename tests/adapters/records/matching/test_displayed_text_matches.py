@@ -1,7 +1,5 @@
 """Whatever ktui displays of a record finds that record, in every format."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """Generated key searches find exactly the records that are meant, and are complete exactly when they should be."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import islice
 

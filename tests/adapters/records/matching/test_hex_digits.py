@@ -1,7 +1,5 @@
 """Hexadecimal digits find the key that displays them, or put the miss in doubt and lead to a filter that does."""
 
-from __future__ import annotations
-
 import hashlib
 from uuid import UUID
 

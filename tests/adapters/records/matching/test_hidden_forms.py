@@ -1,7 +1,5 @@
 """A filter matches hexadecimal digits, or the number behind a date, only if it asks for that form."""
 
-from __future__ import annotations
-
 import json
 from decimal import Decimal
 from random import Random

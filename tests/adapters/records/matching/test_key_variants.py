@@ -1,7 +1,5 @@
 """The console and the command line agree on keys in other spellings, and on numbers that are searched for text."""
 
-from __future__ import annotations
-
 import json
 import struct
 from collections.abc import Callable

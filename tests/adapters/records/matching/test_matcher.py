@@ -1,7 +1,5 @@
 """Shorthands for keys, paths through Connect's envelope, partition prediction, and explanations of a miss."""
 
-from __future__ import annotations
-
 import gzip
 import zlib
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Each operator finds the same bytes in each part of a record, in each format and in each usual notation."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

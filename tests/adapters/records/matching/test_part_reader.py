@@ -1,7 +1,5 @@
 """The reasons that a filter gives for data that it cannot decode."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.data_formats import DataFormat

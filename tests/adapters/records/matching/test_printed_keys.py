@@ -1,7 +1,5 @@
 """Every key, in every form that ktui prints, finds exactly its own records, whichever library wrote it."""
 
-from __future__ import annotations
-
 import json
 import struct
 from base64 import b64encode

@@ -1,7 +1,5 @@
 """Keys that Debezium, Kafka Streams and Confluent's serializers wrote are found without a format option."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator, Sequence
 from random import Random

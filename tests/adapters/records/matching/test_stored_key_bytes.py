@@ -1,7 +1,5 @@
 """A search for the stored bytes of a schema-encoded key is complete although the keys cannot be decoded."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig

@@ -1,7 +1,5 @@
 """A filter finds and reports the same in a batch as in its records one by one."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

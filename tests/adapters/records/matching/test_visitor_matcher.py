@@ -1,7 +1,5 @@
 """A web visitor cannot tell apart two topics that differ only in masked values."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from types import SimpleNamespace

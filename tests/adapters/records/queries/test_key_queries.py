@@ -1,7 +1,5 @@
 """Counts, fields and the latest record, for keys that resemble each other."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Fields, counts and the latest record per key."""
 
-from __future__ import annotations
-
 import json
 import random
 

@@ -1,7 +1,5 @@
 """Builds record sets with aiokafka's builders, and decodes them with aiokafka as a reference."""
 
-from __future__ import annotations
-
 import random
 import struct
 from collections.abc import Sequence

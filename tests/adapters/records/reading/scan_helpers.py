@@ -1,7 +1,5 @@
 """Builds and runs scan jobs."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
 from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter

@@ -1,7 +1,5 @@
 """Runs a tail's lookups of start offsets without the rest of the tail."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.lookup import TopicLookup

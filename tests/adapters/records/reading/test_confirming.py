@@ -1,7 +1,5 @@
 """A tail reads from the current leaders whichever broker it starts from, and says when it cannot be sure."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

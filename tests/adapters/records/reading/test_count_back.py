@@ -1,7 +1,5 @@
 """A tail of the last N records returns N records, or reports that it has not."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

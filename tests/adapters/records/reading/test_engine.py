@@ -1,7 +1,5 @@
 """How a tail handles the metadata of its topic."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 import pytest

@@ -1,7 +1,5 @@
 """Field conditions on values that are encoded with a registry schema."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """How a tail handles buffered records when its filter changes."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """A key search reads the key's partition first, and then the others, unless a partitioner excludes them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from dataclasses import replace

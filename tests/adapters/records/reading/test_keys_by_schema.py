@@ -1,7 +1,5 @@
 """Schema-encoded keys are matched by their displayed text, and undecodable keys are reported."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A following tail reads what was written while a partition was unavailable at the start."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from typing import Any

@@ -1,7 +1,5 @@
 """The cost of previewing the newest records, at sizes that no test cluster has."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.errors import NoResponseError

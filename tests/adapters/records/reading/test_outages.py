@@ -1,7 +1,5 @@
 """A following tail survives outages, and reports a deletion only on evidence."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """Start offsets of partitions, from the offsets that brokers report."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A tail holds a bounded amount of records, however well they compress."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

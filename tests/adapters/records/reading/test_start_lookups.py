@@ -1,7 +1,5 @@
 """A tail starts without a hung leader, reports its partitions, and reads them once a leader responds."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

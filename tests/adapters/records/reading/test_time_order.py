@@ -1,7 +1,5 @@
 """Records are merged by timestamp across partitions, and keep their offset order within each."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

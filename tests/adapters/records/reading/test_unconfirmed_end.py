@@ -1,7 +1,5 @@
 """A tail reads a partition whose new leader withholds its end offset, and does not call the result complete."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Text is found in schema-decoded values, not only in their bytes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A stand-in for scans that need no connection."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig

@@ -1,7 +1,5 @@
 """Opens and edits drafts of records to resend."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.records.decoding.decoder import Decoder

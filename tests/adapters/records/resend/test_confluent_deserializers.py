@@ -1,7 +1,5 @@
 """A value that was read by a schema and changed is read by Confluent's deserializers."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

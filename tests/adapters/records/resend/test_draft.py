@@ -1,7 +1,5 @@
 """Unedited parts keep their bytes. Edits use the original encoding and are listed as differences."""
 
-from __future__ import annotations
-
 import io
 import json
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Lookups do not draw unfounded conclusions from fetched records."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from concurrent.futures import Future
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Records of several topics are merged by timestamp. Only a fully read topic is reported as a gap."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """A topic is reported as having no match only after all of it was read."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 

@@ -1,7 +1,5 @@
 """The lines that a stopped producer reports, and the result of following its advice."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """The warning for records whose partition does not survive a copy."""
 
-from __future__ import annotations
-
 from zlib import crc32
 
 from ktui.adapters.records.writing.new_records import NewRecord, NewRecords

@@ -1,7 +1,5 @@
 """Jars are downloaded once from the configured repository, and always verified."""
 
-from __future__ import annotations
-
 import gc
 import hashlib
 import multiprocessing

@@ -1,7 +1,5 @@
 """Which Java runs the servers."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Log excerpts that explain a failure."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from ktui.adapters.sandbox.nodes.log_excerpts import error_excerpt, log_size, read_log_tail

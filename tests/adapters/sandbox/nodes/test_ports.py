@@ -1,7 +1,5 @@
 """Sandbox ports lie below the ephemeral range and are not in use."""
 
-from __future__ import annotations
-
 import socket
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Processes that are found, signalled and never mistaken for others."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

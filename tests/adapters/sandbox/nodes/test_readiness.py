@@ -1,7 +1,5 @@
 """Readiness checks, against conforming and non-conforming servers."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import struct

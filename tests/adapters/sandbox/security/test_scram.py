@@ -1,7 +1,5 @@
 """Creating the sandbox's SCRAM users on brokers that are slow to respond."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """The files of a secured sandbox: certificates, users, and properties for each connection method."""
 
-from __future__ import annotations
-
 import re
 import time
 from dataclasses import replace

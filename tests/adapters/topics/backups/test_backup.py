@@ -1,7 +1,5 @@
 """Backups under the faults that real brokers and disks do not produce on demand."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

@@ -1,7 +1,5 @@
 """The threaded gzip writer and reader agree with the standard library."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import random

@@ -1,7 +1,5 @@
 """A backup that was saved again either opens, or gets an error with a repair that works."""
 
-from __future__ import annotations
-
 import asyncio
 import bz2
 import codecs

@@ -1,7 +1,5 @@
 """Stored backups still open, and damaged ones never do."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import random

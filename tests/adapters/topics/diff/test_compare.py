@@ -1,7 +1,5 @@
 """Topics that a cluster does not list, and topics whose partitions differ."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

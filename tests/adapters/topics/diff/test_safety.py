@@ -1,7 +1,5 @@
 """Which differences make a mirrored topic less safe than its source."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.topics.diff.compare import Difference, DifferenceKind

@@ -1,7 +1,5 @@
 """Distinguishing two clusters, and choosing the topics that are worth comparing."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """How the failed reads of a comparison are grouped."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.topics.diff.unchecked import Unchecked

@@ -1,7 +1,5 @@
 """Reading only what Strimzi would apply, and saying what was left out."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Exporting topics, and comparing definitions with a cluster whose responses are given."""
 
-from __future__ import annotations
-
 from typing import Any
 from unittest.mock import AsyncMock, Mock
 

@@ -1,7 +1,5 @@
 """The exit codes of `ktui topic diff`, which a drift check in CI relies on."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path
@@ -12,7 +10,6 @@ import pytest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError, WrongClusterError
-from ktui.adapters.live import sides
 from ktui.adapters.topics.diff.side import Side
 from ktui.adapters.topics.files.model import DeclaredTopic
 from ktui.adapters.topics.files.writing import format_topics
@@ -36,7 +33,7 @@ def kafka(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> SimulatedCluster:
     async def open_side(stack, name, target, **_) -> Side:
         return Side(name, cluster.pool, kraft([topic("orders")]), target.timeout_s)
 
-    monkeypatch.setattr(sides, "open_side", open_side)
+    monkeypatch.setattr("ktui.tui.cli.two_clusters.open_side", open_side)
     monkeypatch.setattr(exits, "exit_process", sys.exit)
     monkeypatch.chdir(tmp_path)
     return cluster
@@ -100,5 +97,5 @@ def test_file_diff_does_not_call_topics_equal_whose_configs_it_cannot_read(kafka
     ],
 )
 def test_file_diff_never_exits_1_for_a_cluster_that_it_cannot_open(monkeypatch, error, code) -> None:
-    monkeypatch.setattr(sides, "open_side", Mock(side_effect=error))
+    monkeypatch.setattr("ktui.tui.cli.two_clusters.open_side", Mock(side_effect=error))
     assert diff(DIFFERENT) == code

@@ -1,7 +1,5 @@
 """Reading `KafkaTopic` files as people keep them, and writing them."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.cluster.partition_states import State
 from ktui.adapters.rates.past.model import PastTraffic
 from ktui.adapters.rates.periods import Period

@@ -1,7 +1,5 @@
 """Topics held in memory, reviewed by the real searches and rules without a server."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Which open transactions count as blocking compaction."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import pytest

@@ -1,7 +1,5 @@
 """The consumers of topics, from group coordinators and from the brokers' metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """A whole review, run by `TopicReviewer` against an in-memory cluster."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock
 
 import pytest

@@ -1,7 +1,5 @@
 """Which topics get which findings. `tests/integration/test_topic_review.py` has the same on real brokers."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The causes of skew in a web visitor's review."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -10,7 +8,6 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dlq.visitor_masks import VisitorMasks
-from ktui.adapters.records.key_stats import sampler
 from ktui.adapters.records.key_stats.model import KeyShare, KeyStats
 from ktui.adapters.topics.review.model import Skew
 from ktui.adapters.topics.review.skew_causes import with_skew_causes
@@ -26,7 +23,7 @@ async def test_visitors_review_does_not_compare_masked_keys(monkeypatch, masks, 
         letter = record(0, b"c1", None, headers=(("kafka_dlt-original-topic", b"source"),))
         return KeyStats("orders", 2, keys=(KeyShare(letter, 0.9, 90, (0,)),))
 
-    monkeypatch.setattr(sampler, "sample_keys", sample_keys)
+    monkeypatch.setattr("ktui.adapters.topics.review.skew_causes.sample_keys", sample_keys)
     target = ConnectionConfig(mask_rules=(MaskRule(masked_topic, None, RecordPart.KEY),), visitor_masks=masks)
     skewed = replace(REVIEW.findings[0], topic="orders", evidence=Skew(records=(90, 10), window_ms=60_000))
     (finding,) = await with_skew_causes(None, small().topics, [skewed], target=target)

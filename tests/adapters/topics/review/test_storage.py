@@ -1,7 +1,5 @@
 """The replica sizes that a review reads."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock
 
 from ktui.adapters.client.requests.log_dirs import LogDirs

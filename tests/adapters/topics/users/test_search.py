@@ -1,7 +1,5 @@
 """The search for a topic's users."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import AsyncMock, Mock

@@ -1,7 +1,5 @@
 """The alerts that a broker's fault raises over time, from snapshots through the detector to the tracker."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

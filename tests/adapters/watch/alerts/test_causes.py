@@ -1,7 +1,5 @@
 """Which cluster states raise an alert, and what evidence resolves it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """What receivers are sent, and how often."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shlex

@@ -1,7 +1,5 @@
 """When alerts fire and resolve, second by second."""
 
-from __future__ import annotations
-
 import json
 import random
 from dataclasses import replace

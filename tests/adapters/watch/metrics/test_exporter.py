@@ -1,7 +1,5 @@
 """When the exporter renders a new page."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The metrics of a cluster state, and how they are served."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import gzip

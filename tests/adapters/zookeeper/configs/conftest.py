@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID

@@ -1,7 +1,5 @@
 """Stub brokers and a ZooKeeper server that can fail."""
 
-from __future__ import annotations
-
 import struct
 from contextlib import asynccontextmanager, suppress
 

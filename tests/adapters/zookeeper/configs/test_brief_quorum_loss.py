@@ -1,7 +1,5 @@
 """A change that is running or waiting at its prompt outlives a brief loss of the ZooKeeper quorum."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

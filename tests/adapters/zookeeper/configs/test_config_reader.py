@@ -1,7 +1,5 @@
 """The source of topic configs in each situation, with stub brokers and a ZooKeeper server that can fail."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from unittest.mock import Mock

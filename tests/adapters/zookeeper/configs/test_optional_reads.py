@@ -1,7 +1,5 @@
 """A job in a new container blocks no broker thread for topic configs that it can do without."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.harm_evidence import Unread, read_evidence

@@ -1,7 +1,5 @@
 """While there is evidence of an outage, no command or change sends a request that blocks a broker."""
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """How a route to ZooKeeper enters and leaves each state, over several runs."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import time

@@ -1,7 +1,5 @@
 """The check of a port that its server does not notice."""
 
-from __future__ import annotations
-
 import socket
 import sys
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Work that is called directly. Each generator prepares it, yields, does it, yields, and checks the result."""
 
-from __future__ import annotations
-
 from random import Random
 
 from ktui.adapters.common.steps import run_steps_sync

@@ -1,7 +1,5 @@
 """The rows that read and change topics, groups, ACLs and the cluster."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """The rows of the console: the CPU time and the wall time from some keys to the screen that they lead to."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import sys

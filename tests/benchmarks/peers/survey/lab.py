@@ -1,7 +1,5 @@
 """The survey's cluster. Each set of data is created when a row first needs it."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

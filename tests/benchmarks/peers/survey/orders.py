@@ -1,7 +1,5 @@
 """The records of the survey: orders in several shapes, and the check that an output has exactly the right ones."""
 
-from __future__ import annotations
-
 import io
 import json
 import random

@@ -1,7 +1,5 @@
 """The rows that write and read records."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections import Counter

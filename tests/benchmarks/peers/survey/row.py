@@ -1,7 +1,5 @@
 """What a row of the survey consists of, and the two sizes at which it runs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple

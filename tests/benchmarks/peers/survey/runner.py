@@ -1,7 +1,5 @@
 """Runs the survey's rows, checks every result, and formats the medians."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections import defaultdict

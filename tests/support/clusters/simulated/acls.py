@@ -1,7 +1,5 @@
 """ACLs, and the operations that brokers report as authorized."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, Final
 

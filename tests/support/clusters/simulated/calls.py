@@ -1,7 +1,5 @@
 """A received request, and the registry of the methods that serve requests."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """`SimulatedCluster`, which passes each request through the scripted faults to its handler."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from functools import cached_property

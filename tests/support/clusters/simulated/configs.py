@@ -1,7 +1,5 @@
 """The configs of topics, brokers, groups and loggers, with their inheritance."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Any, Final
 

@@ -4,8 +4,6 @@
 on real brokers. They send plain requests, so that they see the error codes that ktui's own layers would hide.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import time

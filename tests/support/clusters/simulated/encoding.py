@@ -1,7 +1,5 @@
 """Decodes requests and encodes responses with kio. Both are cached, because most messages recur in many tests."""
 
-from __future__ import annotations
-
 import struct
 from functools import lru_cache
 from typing import Any, Final

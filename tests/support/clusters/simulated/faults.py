@@ -1,7 +1,5 @@
 """Faults of brokers, connections and single requests, and the log of received requests."""
 
-from __future__ import annotations
-
 import copy
 from collections import defaultdict
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Group coordinators: lists, describes and deletes groups."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.acls.model import ResourceKind

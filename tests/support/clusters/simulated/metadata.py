@@ -1,7 +1,5 @@
 """The requests that describe brokers and partitions."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from ktui.adapters.acls.model import CLUSTER_NAME, ResourceKind

@@ -1,7 +1,5 @@
 """The committed offsets of consumer groups, and the start offsets of share groups."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Any
 

@@ -1,7 +1,5 @@
 """One partition: where its replicas are, and its log."""
 
-from __future__ import annotations
-
 import struct
 from bisect import bisect
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """Clusters that the tests of several packages start from."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from tests.support.clusters.simulated.cluster import SimulatedCluster

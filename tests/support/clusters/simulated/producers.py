@@ -1,7 +1,5 @@
 """Appends the batches of plain, idempotent and transactional producers."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The controller quorum and the feature levels."""
 
-from __future__ import annotations
-
 from typing import Final
 from uuid import UUID
 

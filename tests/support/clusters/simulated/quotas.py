@@ -1,7 +1,5 @@
 """Client quotas."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ktui.adapters.client.connections.codec import ApiKey

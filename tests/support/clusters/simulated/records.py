@@ -1,7 +1,5 @@
 """Looks up, fetches and deletes records."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from datetime import timedelta

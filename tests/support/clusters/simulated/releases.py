@@ -1,7 +1,5 @@
 """The requests and versions that each Kafka release offers."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from functools import cache

@@ -1,7 +1,5 @@
 """Reassignments, leader elections and log directories."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Any, Final
 

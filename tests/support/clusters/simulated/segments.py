@@ -3,8 +3,6 @@
 Sources: LocalLog.read, LogSegment.read, FileRecords.searchForOffsetFromPosition and FileLogInputStream.nextBatch.
 """
 
-from __future__ import annotations
-
 import struct
 from bisect import bisect
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Serves the brokers over socket pairs, so that the real pool chooses which broker gets each request."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """The brokers and topics, which all parts of the simulation share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from itertools import count
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Creates and deletes topics, and adds partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 from uuid import UUID

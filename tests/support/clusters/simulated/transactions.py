@@ -1,7 +1,5 @@
 """The transaction coordinator, and the producer state of partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta

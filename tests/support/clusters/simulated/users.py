@@ -1,7 +1,5 @@
 """SCRAM users."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any, Final
 

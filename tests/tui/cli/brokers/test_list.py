@@ -1,7 +1,5 @@
 """`ktui broker list` and `ktui broker describe` on a server with a broker that refuses connections."""
 
-from __future__ import annotations
-
 import json
 import socket
 from collections.abc import Iterator

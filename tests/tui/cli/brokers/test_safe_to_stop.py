@@ -1,7 +1,5 @@
 """`ktui broker may-stop`: what it prints, and its exit codes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """The advice on when to stop the active controller."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """Runs change commands against a simulated cluster."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Runs whole command lines against a simulated cluster."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from collections.abc import Callable

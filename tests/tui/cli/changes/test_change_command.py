@@ -1,7 +1,5 @@
 """Options generated from a change's fields accept any value that follows them."""
 
-from __future__ import annotations
-
 import click
 import pytest
 

@@ -1,7 +1,5 @@
 """What a script learns from a change: whether Kafka validated it, whether anything changed, and the old values."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

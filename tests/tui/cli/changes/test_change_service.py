@@ -1,7 +1,5 @@
 """The Schema Registry and Kafka Connect can be changed without a broker address, under the same guards."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

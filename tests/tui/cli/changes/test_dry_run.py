@@ -1,7 +1,5 @@
 """`--dry-run` changes nothing on any command, and `--if-exists` and `--if-not-exists` skip what is not needed."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import time

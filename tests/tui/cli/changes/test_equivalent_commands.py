@@ -1,7 +1,5 @@
 """The command that a plan shows makes the same change, so that copying it never deletes more."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The patterns that `--match` accepts, and the effect of the other options on the topics that they select."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

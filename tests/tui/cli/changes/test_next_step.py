@@ -1,7 +1,5 @@
 """A plan advises --execute only if nothing would block it."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.acls.model import ResourceKind

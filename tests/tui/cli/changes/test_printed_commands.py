@@ -1,7 +1,5 @@
 """The command that a refusal prints works at once, and lifts no safeguard that the user has not lifted."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

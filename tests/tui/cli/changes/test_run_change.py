@@ -1,7 +1,5 @@
 """A CLI change waits for the full snapshot only if its plan reads the snapshot."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from dataclasses import replace

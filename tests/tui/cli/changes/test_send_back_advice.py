@@ -1,7 +1,5 @@
 """The advice of `dlq send-back` on newer values works, and does only what the run has shown."""
 
-from __future__ import annotations
-
 import shutil
 
 import pytest

@@ -1,7 +1,5 @@
 """A word that was meant for an option never becomes a name that a change acts on."""
 
-from __future__ import annotations
-
 import shlex
 
 import click

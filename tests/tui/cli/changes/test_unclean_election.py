@@ -1,7 +1,5 @@
 """The safeguards of `ktui partition elect --unclean`, from the arguments to the request."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys

@@ -1,7 +1,5 @@
 """A bare number in the wrong unit is a harm wherever it is set, and a value with a unit is meant."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

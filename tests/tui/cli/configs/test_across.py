@@ -1,7 +1,5 @@
 """`ktui config get` for several topics or brokers."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

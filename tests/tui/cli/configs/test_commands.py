@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -13,7 +11,7 @@ from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import AlterConfigs
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.changes import change_command, run_change
+from ktui.tui.cli.changes import change_command
 from ktui.tui.cli.configs import commands
 from ktui.tui.cli.configs import reading as config_reading
 from tests.adapters.changes.scenarios import with_orders
@@ -71,7 +69,10 @@ def test_config_set_and_delete_build_a_single_change_for_all_named_resources(
     monkeypatch: pytest.MonkeyPatch, words: str, change: Change | None
 ) -> None:
     changes: list[Change] = []
-    monkeypatch.setattr(run_change, "change_cluster", lambda target, change, **_: changes.append(change))
+    monkeypatch.setattr(
+        "ktui.tui.cli.changes.change_command.change_cluster",
+        lambda target, change, **_: changes.append(change),
+    )
     monkeypatch.setattr(change_command, "run_command", lambda work: work())
     ended = CliRunner().invoke(commands.config, [*words.split(), "-b", "h:1"])
     assert (changes, ended.exit_code) == (([], 2) if change is None else ([change], 0))

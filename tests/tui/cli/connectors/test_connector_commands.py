@@ -1,7 +1,5 @@
 """The text and JSON output of `ktui connector`."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """What a failed connector means for `ktui status`."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import asynccontextmanager
@@ -15,7 +13,6 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.live import oneshot
 from ktui.tui.cli.status import connectors as status_connectors
 from ktui.tui.cli.status.command import _run_status
 from tests.adapters.client.fake_cluster import KnownBrokers
@@ -59,7 +56,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: RespondingLink) -> dict[str,
             pool=pool,
         )
 
-    monkeypatch.setattr(oneshot, "open_cluster", open_cluster)
+    monkeypatch.setattr("ktui.tui.cli.status.command.open_cluster", open_cluster)
     return current
 
 

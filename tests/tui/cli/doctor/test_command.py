@@ -1,7 +1,5 @@
 """`ktui doctor` names each step, and its bundle contains no secrets."""
 
-from __future__ import annotations
-
 import socket
 import zipfile
 from pathlib import Path

@@ -4,7 +4,6 @@ from unittest.mock import AsyncMock, Mock
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.zookeeper import cluster_lookup
 from ktui.adapters.zookeeper.connection import server_status
 from ktui.tui.cli.doctor.command import _check_zookeeper
 
@@ -14,8 +13,10 @@ async def test_dead_server_gets_a_warning_but_one_that_forbids_srvr_does_not(mon
         server_status.ServerStatus(Address("127.0.0.1", port), is_serving, "")
         for port, is_serving in ((2181, True), (2182, False), (2183, None))
     ]
-    monkeypatch.setattr(cluster_lookup, "look_up_cluster", AsyncMock(return_value=Mock(brokers=())))
-    monkeypatch.setattr(server_status, "read_server_statuses", AsyncMock(return_value=servers))
+    monkeypatch.setattr(
+        "ktui.tui.cli.doctor.command.look_up_cluster", AsyncMock(return_value=Mock(brokers=()))
+    )
+    monkeypatch.setattr("ktui.tui.cli.doctor.command.read_server_statuses", AsyncMock(return_value=servers))
     connect_string = ",".join(str(server.address) for server in servers)
     lines = []
 

@@ -1,7 +1,5 @@
 """`ktui group reset`: several groups, and offsets in files."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 from pathlib import Path

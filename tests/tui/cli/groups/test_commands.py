@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import asynccontextmanager
@@ -74,7 +72,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(opening, "open_cluster", open_cluster)
     monkeypatch.setattr(group_reading, "GroupReader", Reader)
     monkeypatch.setattr(listing, "GroupLister", Reader)
-    monkeypatch.setattr("ktui.adapters.groups.oneshot.GroupReader", Reader)
+    monkeypatch.setattr("ktui.tui.cli.groups.listing.GroupReader", Reader)
 
 
 def document(capsys: pytest.CaptureFixture[str]) -> Any:

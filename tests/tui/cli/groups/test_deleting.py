@@ -1,7 +1,5 @@
 """`ktui group delete` with several groups."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.groups.model import LagStatus
 from ktui.tui.cli.groups.text import describe_lines
 from tests.tui.group_builders import detail, listed, part

@@ -1,7 +1,5 @@
 """What `ktui group why` prints, from made-up facts."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """`ktui partition balance` on a simulated cluster: its plan, its JSON, and starting, resuming and cancelling."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys

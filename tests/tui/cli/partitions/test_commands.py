@@ -1,7 +1,5 @@
 """Which partitions `ktui partition cancel` and `reassign` apply to."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

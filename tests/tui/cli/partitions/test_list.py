@@ -1,7 +1,5 @@
 """`ktui partition list`: its filters, formats and memory."""
 
-from __future__ import annotations
-
 import json
 import tracemalloc
 from collections.abc import AsyncIterator, Callable

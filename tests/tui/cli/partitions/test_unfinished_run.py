@@ -1,7 +1,5 @@
 """`ktui partition reassignments` while a batched run is between two moves, or has been interrupted."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`ktui demo` plays its incident without any input."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime
 from pathlib import Path

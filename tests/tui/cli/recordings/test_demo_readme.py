@@ -1,7 +1,5 @@
 """Each key and example in the README's section on the console works in `ktui demo`, without any optional extra."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Recording directories on the command line, and switching between a live console and a replay."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

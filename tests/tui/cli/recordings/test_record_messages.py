@@ -1,7 +1,5 @@
 """The messages of an unattended recorder."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 from contextlib import asynccontextmanager
@@ -55,7 +53,7 @@ async def test_recorder_fails_and_says_what_was_saved_if_it_could_not_write(
         yield session
 
     session.record = record
-    monkeypatch.setattr("ktui.adapters.recordings.session.recording_session", recording_session)
+    monkeypatch.setattr("ktui.tui.cli.recordings.record.recording_session", recording_session)
     store = Mock(size=1, path=Path("r.ktui"), limit_bytes=1 << 30)
     assert await _run_recording(ConnectionConfig(), store, "prod", 10) == code
     text = " ".join(capsys.readouterr().err.split())

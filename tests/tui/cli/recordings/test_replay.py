@@ -1,7 +1,5 @@
 """The messages and exit codes of `ktui record` and `ktui replay`, without a cluster or a terminal."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A copy between registries keeps the meaning of its records, or stops."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from unittest.mock import Mock

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import asyncio
 import os
 import signal
@@ -15,7 +13,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, record_size_limit
-from ktui.tui.cli.records import produce, produce_runner
+from ktui.tui.cli.records import produce
 from ktui.tui.cli.records.produce import build_line_parser
 from ktui.tui.cli.records.produce_runner import InputRecords
 from ktui.tui.cli.records.registry_options import RegistryOptions
@@ -186,7 +184,7 @@ def test_produce_ignores_a_schema_registry_from_the_profile_or_the_environment(
     def write(*_: object, by: RegistryOptions | None, **others: object) -> None:
         calls.append(by)
 
-    monkeypatch.setattr(produce_runner, "produce_lines", write)
+    monkeypatch.setattr("ktui.tui.cli.records.produce.produce_lines", write)
     monkeypatch.setattr(produce, "run_command", lambda work: work())
     command_line().main(words, standalone_mode=False)
     assert calls == [None if url is None else RegistryOptions(url)]

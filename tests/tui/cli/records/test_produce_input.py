@@ -1,7 +1,5 @@
 """The line editor of `ktui produce`, the checks of its first record, and its first partition."""
 
-from __future__ import annotations
-
 import termios
 from io import BytesIO
 from random import Random

@@ -1,7 +1,5 @@
 """`ktui tail` exits 2 if records may be missing, and first waits for those that it can still get."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """What `ktui tail` writes under key and value formats, and what it escapes."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import sys

@@ -1,7 +1,5 @@
 """One declaration of a column gives a list command its table, its CSV and its `--sort`."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

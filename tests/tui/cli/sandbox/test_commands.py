@@ -1,7 +1,5 @@
 """`ktui sandbox`: its options, which sandbox it selects, and its output. No server is started."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -1,7 +1,5 @@
 """`ktui schema` against a stub that responds like Confluent's Schema Registry."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The command that starts a visitor's console, and how that console exits."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from typing import Any, Final

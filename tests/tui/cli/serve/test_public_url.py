@@ -1,7 +1,5 @@
 """`ktui serve` behind a reverse proxy."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 

@@ -1,7 +1,5 @@
 """The login of `ktui serve`."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from contextlib import asynccontextmanager

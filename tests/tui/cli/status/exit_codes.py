@@ -1,7 +1,5 @@
 """The exit code that `ktui status` gives a snapshot."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.tui.cli.exits import ExitCode

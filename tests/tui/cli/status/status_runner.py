@@ -1,7 +1,5 @@
 """Runs `ktui status` with a config file."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

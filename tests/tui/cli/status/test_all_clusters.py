@@ -1,7 +1,5 @@
 """`ktui status --all-profiles`, as a script runs it."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The headline and the exit code of `ktui status` agree."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

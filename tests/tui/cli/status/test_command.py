@@ -1,7 +1,5 @@
 """`ktui status` never shows unknown values as zero, or stale data as current."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -96,8 +94,8 @@ def test_status_watch_prints_an_error_instead_of_stale_data_if_the_cluster_is_un
 
     cluster.has_checked_ensemble = False
     cluster.snapshot = snapshot
-    monkeypatch.setattr("ktui.adapters.live.oneshot.open_cluster", open_cluster)
-    monkeypatch.setattr("ktui.adapters.polling.head_start.prefetch_metadata", skip_prefetch)
+    monkeypatch.setattr("ktui.tui.cli.status.command.open_cluster", open_cluster)
+    monkeypatch.setattr("ktui.tui.cli.status.command.prefetch_metadata", skip_prefetch)
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))
     with pytest.raises(asyncio.CancelledError):
         status.status.main(["-b", "one:9092", "--json", "--watch", "0.2"], standalone_mode=False)

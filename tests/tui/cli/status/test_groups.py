@@ -1,7 +1,5 @@
 """`ktui status --groups` observes only the lagging groups."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """`ktui status` lists problems first, and exits 1 for any critical problem."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex
@@ -16,11 +14,9 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, LogDirUsage, Mode, ReadFailure
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui.adapters.live import oneshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
-from ktui.tui.cli.status import groups as status_groups
 from ktui.tui.cli.status.command import _print_report, _run_status, _unchecked_areas, status
 from ktui.tui.cli.status.groups import DEFAULT_OBSERVATION_S
 from ktui.tui.cli.status.problems import problem_list_lines
@@ -86,7 +82,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
 
     cluster.has_checked_ensemble = False
     cluster.snapshot = snapshot
-    monkeypatch.setattr(oneshot, "open_cluster", open_cluster)
+    monkeypatch.setattr("ktui.tui.cli.status.command.open_cluster", open_cluster)
 
 
 @pytest.mark.usefixtures("failed_disk")
@@ -131,7 +127,7 @@ async def test_status_monitors_consumer_groups_for_the_duration_given_in_the_gro
         durations_s.append(seconds)
         return EMPTY_GROUPS
 
-    monkeypatch.setattr(status_groups, "check_groups", fake_check_groups)
+    monkeypatch.setattr("ktui.tui.cli.status.check.check_groups", fake_check_groups)
     assert await _run_status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 1
     assert json.loads(capsys.readouterr().out)["not_looked_at"] == ["connectors"]
     assert durations_s == [45.0]

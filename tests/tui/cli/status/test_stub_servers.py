@@ -1,7 +1,5 @@
 """`ktui status` against stub servers: text, JSON and exit code agree."""
 
-from __future__ import annotations
-
 import json
 import socket
 from collections.abc import Iterator

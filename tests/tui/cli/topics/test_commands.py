@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import asyncio
 import io
 import itertools
@@ -281,7 +279,7 @@ async def test_topic_delete_with_a_backup_prints_the_restore_command(
     two: Stage, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     back_up = AsyncMock(return_value=())
-    monkeypatch.setattr("ktui.adapters.changes.backups.back_up_first", back_up)
+    monkeypatch.setattr("ktui.adapters.changes.operations.delete_topic.back_up_first", back_up)
     target = ConnectionConfig(name="dev")
     assert await delete_topics(target, ["a"], ["a"], backup_directory=tmp_path / "my backups") == 0
     _, (change,) = back_up.call_args.args

@@ -1,7 +1,5 @@
 """Following the commands of `ktui topic diff --source-file` literally, between seeded pairs of states."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from math import inf
 from pathlib import Path
@@ -9,7 +7,6 @@ from random import Random
 
 import pytest
 
-from ktui.adapters.live import sides
 from ktui.adapters.topics.diff.side import Side
 from ktui.adapters.topics.files.model import DeclaredTopic
 from ktui.adapters.topics.files.writing import format_topics
@@ -50,7 +47,7 @@ def kafka(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> SimulatedCluster:
     async def open_side(stack, name, target, **_) -> Side:
         return Side(name, cluster.pool, kraft([cluster.topic("orders")]), target.timeout_s)
 
-    monkeypatch.setattr(sides, "open_side", open_side)
+    monkeypatch.setattr("ktui.tui.cli.two_clusters.open_side", open_side)
     monkeypatch.chdir(tmp_path)
     return cluster
 

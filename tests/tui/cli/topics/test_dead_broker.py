@@ -1,7 +1,5 @@
 """`topic list` and `topic describe` on a server whose metadata still lists a broker that refuses connections."""
 
-from __future__ import annotations
-
 import json
 import socket
 from collections.abc import Iterator

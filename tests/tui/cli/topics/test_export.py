@@ -1,7 +1,5 @@
 """The result of `ktui topic export` if it cannot read every topic."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock, Mock
 
 import pytest

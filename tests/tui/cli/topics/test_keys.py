@@ -1,7 +1,5 @@
 """`ktui topic keys` on a fake cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import csv
 import json

@@ -1,7 +1,5 @@
 """The period and the text output of `ktui topic traffic`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import click

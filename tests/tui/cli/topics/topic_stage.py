@@ -1,7 +1,5 @@
 """A simulated cluster for the topic commands."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -18,7 +16,6 @@ from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFa
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.topics.users import quick
 from ktui.adapters.topics.users.model import TopicUsers
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.topics import changing as topic_changing
@@ -97,5 +94,5 @@ def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
 
     for module in (run_change, topic_changing, topic_reading, describing):
         monkeypatch.setattr(module, "open_cluster", open_cluster)
-    monkeypatch.setattr(quick, "find_topic_users", AsyncMock(return_value=made.users))
+    monkeypatch.setattr("ktui.tui.cli.topics.describing.find_topic_users", AsyncMock(return_value=made.users))
     return made

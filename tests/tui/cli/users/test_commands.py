@@ -1,7 +1,5 @@
 """`ktui user set` and `delete`: password sources, and what is refused before prompting."""
 
-from __future__ import annotations
-
 import asyncio
 import getpass
 import sys

@@ -1,7 +1,5 @@
 """How `ktui watch` interprets its options and config.toml."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -52,7 +50,7 @@ def chosen(monkeypatch: pytest.MonkeyPatch) -> Choose:
     config_path().write_text(CONFIG)
     found: list[WatchTarget] = []
     monkeypatch.setattr(sys, "stdin", sys.stdin)
-    monkeypatch.setattr("ktui.tui.cli.log.start_log", lambda *_: None)
+    monkeypatch.setattr("ktui.tui.cli.watch.command.start_log", lambda *_: None)
     monkeypatch.setattr("ktui.tui.cli.root.collect_with_short_pauses", lambda: None)
     monkeypatch.setattr(command, "run_command", lambda work: work())
     monkeypatch.setattr(runner, "watch", lambda clusters, _: found.extend(clusters))

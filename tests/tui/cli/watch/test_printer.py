@@ -1,7 +1,5 @@
 """A blocked output reader does not stop the watchers."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

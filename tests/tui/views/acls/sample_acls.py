@@ -1,7 +1,5 @@
 """Sample ACLs for the access screens."""
 
-from __future__ import annotations
-
 from ktui.adapters.acls.model import AclEntry
 
 RULES = (

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 
@@ -8,7 +6,6 @@ import pytest
 from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
 from ktui.adapters.client.connections.blocking.policy import PURPOSE, Purpose
 from ktui.adapters.common.errors import AuthorizationError, RequestError
-from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.views.acls import view as access
@@ -18,6 +15,7 @@ from ktui.tui.views.users import view as users
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.views.acls.sample_acls import RULES
+from tests.tui.views.read_stubs import stub_topic_details
 
 pytestmark = pytest.mark.slow
 
@@ -45,7 +43,7 @@ def set_response(monkeypatch: pytest.MonkeyPatch) -> SetResponse:
     async def no_details(*_: Any, **__: Any) -> TopicDetails:
         return TopicDetails()
 
-    monkeypatch.setattr(topic_details, "fetch_topic_details", no_details)
+    stub_topic_details(monkeypatch, no_details)
     return respond_with
 
 

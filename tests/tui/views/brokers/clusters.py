@@ -1,7 +1,5 @@
 """Clusters of any size with rack-aware placement, for the placement map."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Changing brokers from the console, on a simulated cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The partitions of the selected broker appear below a short broker list."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.tui.builders import kraft, partition, small, topic, without_broker_2

@@ -1,7 +1,5 @@
 """The placement map on the Brokers screen."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The initial cursor position on the Brokers screen."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

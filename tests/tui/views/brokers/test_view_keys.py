@@ -1,7 +1,5 @@
 """Copying and filtering on the Brokers screen, whose keys apply to the table or to the map."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.tui.builders import small

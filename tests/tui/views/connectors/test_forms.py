@@ -1,7 +1,5 @@
 """Parsing the text fields of the connector forms."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.errors import ConfigError

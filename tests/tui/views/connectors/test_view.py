@@ -1,7 +1,5 @@
 """The `:connectors` screen, against a stub Connect worker."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator
 from pathlib import Path

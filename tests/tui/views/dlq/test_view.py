@@ -1,7 +1,5 @@
 """The dead-letter screen, on in-memory logs."""
 
-from __future__ import annotations
-
 from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from pathlib import Path

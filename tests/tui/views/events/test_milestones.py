@@ -1,7 +1,5 @@
 """A broker's return and an election get their own rows, checked on a real incident."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.events.event_group import TimelineSnapshot

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from datetime import UTC
 from random import Random
 

@@ -1,7 +1,5 @@
 """Changing groups and ACLs from the console, on a simulated cluster."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Viewing and editing a group's configs in the console."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.groups.model import GroupPartition, LagStatus, Stall

@@ -1,7 +1,5 @@
 """The advice for a share group names its own configs, and none of a consumer group's."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from ktui.adapters.groups.model import GroupPartition, GroupType, LagStatus

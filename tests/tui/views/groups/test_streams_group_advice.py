@@ -1,7 +1,5 @@
 """What a Streams group shows while its application cannot start."""
 
-from __future__ import annotations
-
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
 from ktui.adapters.groups.why.finding import Finding, LagCause, MissingSourceEvidence
 from ktui.tui.views.groups.group_rows import summary_lines

@@ -1,7 +1,5 @@
 """The `:mirror` screen, and how it connects to the other cluster."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """How the Overview's Events panel leads to an outage that ended before the console opened."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The content of each Overview panel, and their layout at every terminal size."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The Overview at 80x24: each fact once, room for topics, and an outage before everything else."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The whole Overview in a small terminal."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A reassignment from the console with a limit on the moves per broker."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

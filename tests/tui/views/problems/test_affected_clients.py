@@ -1,7 +1,5 @@
 """The clients that a problem affects."""
 
-from __future__ import annotations
-
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
 from ktui.adapters.groups.model import LagStatus

@@ -1,7 +1,5 @@
 """The Problems screen explains a broker's fault beside the partitions that it affects."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

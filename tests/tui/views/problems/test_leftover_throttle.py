@@ -1,7 +1,5 @@
 """A leftover replication throttle is one problem, not a warning per broker on every screen."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.model import THROTTLE, ReadFailure

@@ -1,7 +1,5 @@
 """The table rows for problems of every kind."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The keys that lead from a problem to the unclean election and to a broker's log levels."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The events related to a problem: its own event group, or those shortly before it."""
 
-from __future__ import annotations
-
 from datetime import UTC
 
 import pytest

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from ktui.adapters.events.event_group import EMPTY_TIMELINE
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.quorum.leader_history import LeaderTerm, leader_history_lines, leader_terms

@@ -1,7 +1,5 @@
 """Adding and removing voters in the console."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Creating, changing and deleting quotas from the console, on a simulated cluster."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Wherever a record is shown, its headers identify the schema and type of its key and value."""
 
-from __future__ import annotations
-
 import json
 from uuid import UUID
 

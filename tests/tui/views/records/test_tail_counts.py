@@ -1,7 +1,5 @@
 """Records that could not be shown are counted beside the totals, if there are any."""
 
-from __future__ import annotations
-
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.tail_snapshot import PartitionPosition, TailCounts, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec

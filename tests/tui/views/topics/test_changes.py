@@ -1,7 +1,5 @@
 """The form that creates a topic and the dialog that deletes one, on a simulated cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -22,7 +20,6 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.model import BrokerState, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.views.topics import changes as topic_dialogs
 from ktui.widgets.forms.inputs import LinesInput
@@ -31,6 +28,7 @@ from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import sizes, small, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
+from tests.tui.views.read_stubs import stub_topic_details
 from tests.tui.views.topics.page.summary_values import value
 
 pytestmark = pytest.mark.slow
@@ -58,7 +56,7 @@ def cluster(kafka: SimulatedCluster, tmp_path: Path, monkeypatch: pytest.MonkeyP
         )
         return TopicDetails(configs=configs)
 
-    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
+    stub_topic_details(monkeypatch, fetch)
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     return SimpleNamespace(
         operator=ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01)),
@@ -263,7 +261,7 @@ async def test_clone_keeps_a_small_value_of_its_source_without_a_confirmation(
     async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
         return TopicDetails(configs=(value("segment.ms", "100", ConfigSource.TOPIC),))
 
-    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
+    stub_topic_details(monkeypatch, fetch)
     async with topics(cluster) as ui:
         await opened(ui, "G", "N")
         await ui.type("fresh")
@@ -279,7 +277,7 @@ async def test_cloning_a_topic_needs_consent_when_the_source_configs_cannot_be_r
         fault = ReadFailure("configuration", "payments", "ZooKeeper is down", 0.0)
         return TopicDetails(configs=None, faults=(fault,))
 
-    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
+    stub_topic_details(monkeypatch, fetch)
     async with topics(cluster) as ui:
         await opened(ui, "G", "N")
         assert "Could not read the configs of" in ui.text

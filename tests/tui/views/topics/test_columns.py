@@ -1,7 +1,5 @@
 """Adding a column to Topics takes one declaration."""
 
-from __future__ import annotations
-
 import csv
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The `config:` filter of the Topics screen."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 

@@ -1,7 +1,5 @@
 """The layout of the form that creates a topic."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The time of the last write is queried only for visible idle topics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from types import SimpleNamespace
 from typing import Any
@@ -10,13 +8,13 @@ import pytest
 
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import NotSupportedError
-from ktui.adapters.polling import last_writes
 from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
 from ktui.tui.views.last_write_sweep import BUDGET_SHARE
 from ktui.tui.views.last_writes import MIN_INTERVAL_S, UNSUPPORTED_RETRY_S
 from tests.tui.builders import NOW, large, small
 from tests.tui.harness import console
 from tests.tui.rate_builders import rates
+from tests.tui.views.read_stubs import stub_last_writes
 
 pytestmark = pytest.mark.slow
 
@@ -41,7 +39,7 @@ class Leaders:
 @pytest.fixture
 def leaders(monkeypatch: pytest.MonkeyPatch) -> Leaders:
     found = Leaders()
-    monkeypatch.setattr(last_writes, "fetch_last_writes", found)
+    stub_last_writes(monkeypatch, found)
     return found
 
 
@@ -94,7 +92,7 @@ async def test_last_write_query_is_retried_only_after_an_hour_if_the_brokers_do_
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     leaders = Leaders(NotSupportedError("needs Kafka 3.0"))
-    monkeypatch.setattr(last_writes, "fetch_last_writes", leaders)
+    stub_last_writes(monkeypatch, leaders)
     async with console(small(), size=WIDE) as ui:
         ui.feed.cluster = CLUSTER
         await ui.press("3")

@@ -1,7 +1,5 @@
 """What long topic names may take from the other columns."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

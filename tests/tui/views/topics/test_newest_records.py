@@ -1,7 +1,5 @@
 """The newest records below the topic list: read for the selected topic, masked, and subject to the gate."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.client.connections.gate.activity import current_activity
@@ -29,7 +27,7 @@ def requested_topics(monkeypatch: pytest.MonkeyPatch) -> list[str]:
             raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic payments")
         return newest.RecentRecords((record(7, b"c42", b'{"card":"4711-0815","status":"paid"}'),), left_out=2)
 
-    monkeypatch.setattr(newest, "fetch_recent_records", read)
+    monkeypatch.setattr("ktui.tui.views.topics.newest_records.fetch_recent_records", read)
     monkeypatch.setattr(last_writes.LastWriteReader, "poll", lambda *_: None)
     return names
 

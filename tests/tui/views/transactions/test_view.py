@@ -1,7 +1,5 @@
 """Hanging and live transactions in the console: from their problems to their remedies with one key."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace

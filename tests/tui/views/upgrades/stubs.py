@@ -1,7 +1,5 @@
 """A stub upgrade check."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from ktui.adapters.common.errors import NoResponseError

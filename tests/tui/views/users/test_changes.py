@@ -1,7 +1,5 @@
 """Creating, updating and deleting SCRAM users from the console, on a simulated cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """Builds the columns, rows and details of the latency screen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple, Never
 

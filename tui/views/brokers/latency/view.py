@@ -1,7 +1,5 @@
 """The screen that compares the brokers' latency and explains it for the selected broker."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from typing import ClassVar
 

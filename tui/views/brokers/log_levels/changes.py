@@ -1,10 +1,8 @@
 """Opens the form that sets a log level, and makes sure that temporary levels are restored when the console exits."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cache, partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.log_level_timers import LogLevelTimers
@@ -18,9 +16,7 @@ from ktui.tui.resources.loggers import SelectedLogger
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
 from ktui.tui.views.messages import ShowNotification
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 _OFFERED: Final = {"level": "DEBUG", "duration_ms": "10m"}
 

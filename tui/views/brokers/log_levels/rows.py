@@ -1,7 +1,5 @@
 """Formats a broker's loggers as table rows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 

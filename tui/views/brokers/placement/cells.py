@@ -5,8 +5,6 @@ sorted by state. If the replicas do not fit either, they become a bar of leaders
 scaled to the row's fullest cell. A failed replica always gets a symbol, however small its share.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable
 from itertools import groupby

@@ -1,7 +1,5 @@
 """Chooses the columns of the placement map: one for each broker, or for each group of brokers if they do not fit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 from typing import Final, NamedTuple
@@ -133,7 +131,7 @@ def _choose_columns(
     return columns
 
 
-_Group = tuple[Sequence[Broker], str]
+type _Group = tuple[Sequence[Broker], str]
 
 
 def _groupings(snapshot: ClusterSnapshot, health: Mapping[int, NodeHealth]) -> Iterator[list[_Group]]:

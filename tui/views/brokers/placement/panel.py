@@ -1,7 +1,5 @@
 """The widget that shows the placement map below its heading."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import groupby
 from typing import Final

@@ -1,7 +1,5 @@
 """Counts the replicas on each broker by their role in the placement map."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """Orders the topics of the placement map, worst first, and builds their rows on demand."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Hashable, Sequence

@@ -1,7 +1,5 @@
 """Builds the detail panel that explains the verdict for the selected node, or for the marked nodes together."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from itertools import chain, islice

@@ -4,12 +4,10 @@ A provisional verdict is computed immediately from the cluster state. It is conf
 queried twice.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widget import Widget
 
@@ -32,9 +30,7 @@ from ktui.adapters.problems.limits import ProblemLimits
 from ktui.frozen import frozen
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.periodic_reader import PeriodicReader
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 SNAPSHOT_PERIOD_S: Final = 1.0
 QUORUM_TIMEOUT_S: Final = 2.0

@@ -1,7 +1,5 @@
 """Describes the next step of a rolling restart: which node to stop, what to wait for, or why not to continue."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 

@@ -1,7 +1,5 @@
 """Builds a row for each broker and controller, with its safe-to-stop verdict and its rolling restart stage."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable
 from dataclasses import replace
 from typing import Final, NamedTuple

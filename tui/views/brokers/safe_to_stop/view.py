@@ -1,7 +1,5 @@
 """The screen that shows which nodes are safe to stop and which is next in a rolling restart."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import ClassVar, Final

@@ -1,7 +1,5 @@
 """Draws a group's lag over time. The Groups screen uses this without the code that reads a group's history."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

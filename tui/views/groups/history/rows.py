@@ -1,7 +1,5 @@
 """Formats a consumer group's history as a summary, a lag chart and a table of events."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

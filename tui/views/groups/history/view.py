@@ -1,10 +1,8 @@
 """The tab of a group's page that shows its past lag and membership changes."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from datetime import timedelta
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from textual.widget import Widget
 
@@ -28,9 +26,7 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 SPANS: Final = {
     "1 h": timedelta(hours=1),

@@ -1,7 +1,5 @@
 """Explains the causes of consumer lag in sentences, with the evidence and advice for each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Formats the causes of a group's lag as rows and detail lines, and finds the location that each one opens."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 

@@ -1,12 +1,10 @@
 """The tab of a group's page that diagnoses its lag."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC
-from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
+from typing import ClassVar, Final, NamedTuple
 
 from textual import on
 
@@ -49,9 +47,8 @@ from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.tui.console.demo_records import DemoRecords
 
 PERIOD_S: Final = 2.0
 RESPONSE_TIMEOUT_S: Final = 5.0
@@ -179,8 +176,6 @@ class CausesView(PageTabView, DetailedTableView):
 
     def _diagnose_recording(self) -> None:
         """Diagnose the group from what the demo has recorded, which takes no time for its few partitions."""
-        from ktui.tui.console.demo_records import DemoRecords
-
         state = self.state
         samples = self.state.records
         assert isinstance(samples, DemoRecords)

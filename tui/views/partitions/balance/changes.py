@@ -1,10 +1,7 @@
 """Opens the dialogs that balance disks. Each command runs in a worker."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
-from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.operations.balance import BalanceDisksOperation
 from ktui.adapters.changes.operations.cancel_balance import CancelBalance
@@ -30,9 +27,7 @@ from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import ids, number
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.partitions.balance.dialog import BalanceDialog, CancelBalanceDialog
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 
 async def balance(app: DialogHost, chosen: Selection) -> None:

@@ -1,10 +1,8 @@
 """The dialogs that plan, start, resume and cancel a balance."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual import on
 from textual.message import Message
@@ -18,9 +16,7 @@ from ktui.tui.console.running_balance import RUNNING, RunningBalance
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.text.moves import move_lines
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 _MAX_LISTED_MOVES: Final = 200
 _KEEP_RUNNING: Final = line(

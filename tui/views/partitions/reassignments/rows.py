@@ -1,7 +1,5 @@
 """The rows of the Reassignments screen: source and target brokers, progress and copy rate."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Collection, Hashable, Sequence
 from typing import Final
@@ -19,7 +17,7 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 RATE_WINDOW_S: Final = 30.0
 """The time over which copy rates are averaged. A throttled replica fetches in bursts, with long pauses between."""
-MovedPartition = tuple[str, int]
+type MovedPartition = tuple[str, int]
 
 
 class CopyRateTracker:

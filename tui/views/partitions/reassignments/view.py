@@ -1,9 +1,7 @@
 """The view of the Reassignments screen."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from textual import on
 from textual.widget import Widget
@@ -26,13 +24,11 @@ from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 2.0
 _TIMEOUT_S: Final = 10.0
-ReassignmentStatus = tuple[tuple[ReassignmentProgress, ...], ThrottleStatus]
+type ReassignmentStatus = tuple[tuple[ReassignmentProgress, ...], ThrottleStatus]
 """The running reassignments and the replication throttles."""
 
 

@@ -1,7 +1,5 @@
 """Builds the columns and rows of a count."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from typing import Final
 

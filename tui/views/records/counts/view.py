@@ -1,7 +1,5 @@
 """The view of a count, which keeps counting as records arrive."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import ClassVar

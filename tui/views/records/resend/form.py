@@ -3,8 +3,6 @@
 The fields are compact, to leave space for the record's value, and mark the user's edits.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Opens the resend form for the record under the cursor. The command runs in a worker."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError

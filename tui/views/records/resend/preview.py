@@ -1,7 +1,5 @@
 """The preview and warnings that the resend form shows before the record is sent."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The pane that shows a pinned tail below the current screen."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Shortens undecoded keys that start with zeros, such as Avro keys without a registry, to the part that differs."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Chooses the columns of the record list: the fields that differ, or those that the user has named."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Mapping, Sequence

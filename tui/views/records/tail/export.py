@@ -1,7 +1,5 @@
 """Exports records to a JSON Lines file in the current directory."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from pathlib import Path
@@ -14,6 +12,7 @@ from ktui.tui.exports.new_files import new_export
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
+lazy from ktui.tui.exports.record_json import json_lines
 
 
 async def export_records(records: Iterable[Record], topic: str, decoder: Decoder, now: float) -> str:
@@ -21,9 +20,6 @@ async def export_records(records: Iterable[Record], topic: str, decoder: Decoder
 
     An existing file is never overwritten.
     """
-    # Imported lazily: its digests need msgspec, which the tail screen does not.
-    from ktui.tui.exports.record_json import json_lines
-
     if terminal.is_served():
         return "Export is not available in the web view."
     path = Path(f"{file_stem(topic, now)}.jsonl")

@@ -1,13 +1,11 @@
 """Exports all matches of a tail, and reads them again if the list does not hold them in full."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, TextIO
+from typing import TextIO
 
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
@@ -30,9 +28,7 @@ from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.records.tail.queries import fixed_start
 from ktui.tui.views.records.tail.read_options import create_decoder
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.reading.start import TailedCluster
+lazy from ktui.adapters.records.reading.start import TailedCluster
 
 
 class _RecordWriter:

@@ -1,7 +1,5 @@
 """Ranks the fields of JSON values by how much they tell about a record."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """The filters of the Records screen: the typed one, and the key to which the user has narrowed it."""
 
-from __future__ import annotations
-
 from functools import reduce
 
 from ktui.adapters.common.data_formats import DataFormat

@@ -1,7 +1,5 @@
 """The key and value formats of the Records screen: choosing them, and saying which are in use."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from dataclasses import replace

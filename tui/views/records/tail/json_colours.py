@@ -1,7 +1,5 @@
 """Syntax highlighting for pretty-printed JSON."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Final

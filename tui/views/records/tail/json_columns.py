@@ -1,7 +1,5 @@
 """Shows the fields of JSON values as columns, and the rest of each value as text."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
@@ -14,7 +12,7 @@ from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut_start, fit, text_width
 
 Path = tuple[str, ...]
-ColumnKey = Path | RecordField
+type ColumnKey = Path | RecordField
 """A field that was found in the values, or one that the user or the filter has named."""
 
 MAX_PARSED_BYTES: Final = 8 << 10

@@ -1,7 +1,5 @@
 """Describes what has changed since the last loaded record with the same key."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import islice
 from typing import Final, NamedTuple

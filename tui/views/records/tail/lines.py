@@ -1,7 +1,5 @@
 """Formats the text of the Records screen: one line per record, the title above and the counts below."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Sequence

@@ -1,10 +1,7 @@
 """Connects the Records screen to queries: counts, the records of a count's row, and the latest record per key."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from ktui.adapters.records.queries.field_syntax import parse_fields
 from ktui.adapters.records.query_spec import FieldValue, RecordQuery
@@ -20,9 +17,8 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views.records.tail.read_options import create_decoder
 from ktui.tui.views.records.tail.run import TailRun
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.reading.start import TailedCluster
+lazy from ktui.adapters.records.queries.live import LiveQuery
+lazy from ktui.adapters.records.reading.start import TailedCluster
 
 
 class QueryRun(TailRun):
@@ -35,7 +31,6 @@ class QueryRun(TailRun):
     async def _start(self, cluster: TailedCluster) -> RunningTail:
         if self.spec.query.is_plain:
             return await super()._start(cluster)
-        from ktui.adapters.records.queries.live import LiveQuery
 
         # The screen's own decoder belongs to the UI thread.
         decoder = create_decoder(self._settings, lambda: None, self.spec.formats).for_whole_records()

@@ -1,7 +1,5 @@
 """The read options of the Records screen: the decoder, the default start position and the rate limit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
@@ -21,6 +19,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Start
 from ktui.tui.actions.command import CommandError
 from ktui.tui.console.settings import ConsoleSettings
+lazy from ktui.adapters.dlq.visitor_masks import VisitorMasks
 
 INITIAL_OFFSETS_BACK: Final = 20
 """The number of recent offsets per partition that are read at first, to show what the topic contains."""
@@ -49,8 +48,6 @@ def create_decoder(
     )
     masks = DeadLetterMasks(settings.mask_rules)
     if settings.is_for_visitor:
-        from ktui.adapters.dlq.visitor_masks import VisitorMasks
-
         masks = VisitorMasks(settings.mask_rules)
     return Decoder(registry, masks, schema_came, formats, settings.decoder_commands, samples=samples)
 

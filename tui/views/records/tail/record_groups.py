@@ -1,7 +1,5 @@
 """Says which consumer groups have committed past a record, from the offsets that the console already has."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """Fills the record list from tail snapshots, and keeps the cursor's position when the list is replaced."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from ktui.adapters.records.decoding.decoder import Decoder

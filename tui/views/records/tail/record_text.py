@@ -1,7 +1,5 @@
 """Formats one record in full: its metadata, key, headers and value. The value can be pretty-printed, text or hex."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from enum import StrEnum

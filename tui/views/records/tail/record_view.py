@@ -1,7 +1,5 @@
 """The page that shows one record in full on top of the tail, and steps to its neighbours in the partition."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from typing import ClassVar, Final, NamedTuple

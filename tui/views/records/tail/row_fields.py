@@ -1,7 +1,5 @@
 """Reads the fields that the record list can show. They all come from the decoder, so masks apply."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -32,6 +30,7 @@ from ktui.tui.views.records.tail.json_columns import (
     leaf_fields,
     parse_json_object,
 )
+lazy from ktui.adapters.records.queries.field_reader import FieldReader
 
 _TYPE_COLUMN: Final = "record"
 """The title of the column that shows the type of each record."""
@@ -63,7 +62,6 @@ def read_fields(
     """Return the fields of each record as `ktui tail --fields` reads them, without those that it lacks."""
     if not (fields and records):
         return [{} for _ in records]
-    from ktui.adapters.records.queries.field_reader import FieldReader
 
     rows = (
         row

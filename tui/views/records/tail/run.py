@@ -1,12 +1,10 @@
 """Connects the screen to a tail that runs on the feed's thread."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from concurrent.futures import Future
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.record import Record
@@ -16,9 +14,8 @@ from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords, Start, StartOffsets
 from ktui.tui.console.feed import RecordSource
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.reading.start import TailedCluster
+lazy from ktui.adapters.records.reading.start import TailedCluster, start_tail
+lazy from ktui.adapters.records.search.start import start_search
 
 FETCH_TIMEOUT_S = 15.0
 """The timeout for fetching a record or its neighbours."""
@@ -55,10 +52,7 @@ class TailRun:
         The reading code is imported here, on the feed's thread, so that the screen does not wait for it.
         """
         if is_multi_topic(self.spec.topic):
-            from ktui.adapters.records.search.start import start_search
-
             return await start_search(cluster, self.spec, self._publish)
-        from ktui.adapters.records.reading.start import start_tail
 
         return await start_tail(cluster, self.spec, self._publish)
 

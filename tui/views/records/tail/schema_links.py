@@ -1,7 +1,5 @@
 """Finds the schemas that a record was written with."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Formats the results of a search across several topics."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Suggests topics when a tail was started with only a part of a name."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot

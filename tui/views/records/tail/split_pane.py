@@ -1,7 +1,5 @@
 """The widget that shows the record list with the selected record next to it or below it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from textual.containers import Container, Vertical

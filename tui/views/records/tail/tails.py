@@ -3,8 +3,6 @@
 They share one reader until Records shows something else. The pin then keeps that reader, so it loses no record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The form that searches other topics for a record's key or trace ID."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from typing import Final

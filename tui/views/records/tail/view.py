@@ -1,7 +1,5 @@
 """The view of the Records screen."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
@@ -80,6 +78,8 @@ from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.lines.tail_lines import TailLines
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width
+lazy from ktui.tui.exports.new_files import last_export
+lazy from ktui.tui.views.records.tail.export_matches import export_matches
 
 
 class TailView(View):
@@ -745,9 +745,6 @@ class TailView(View):
         return True
 
     async def _export(self, spec: TailSpec, snapshot: TailSnapshot, *, as_csv: bool) -> None:
-        from ktui.tui.exports.new_files import last_export
-        from ktui.tui.views.records.tail.export_matches import export_matches
-
         if reminder := last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)
         self.post_message(

@@ -1,9 +1,7 @@
 """The note on a topic's page that says that the topic contains dead letters."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widget import Widget
 
@@ -15,9 +13,8 @@ from ktui.tui.text.dlq import describe_dead_letter_topic
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.dlq.causes import detect_dead_letter_writer
+lazy from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 60.0
 
@@ -44,10 +41,6 @@ class DeadLetterNote:
 
     async def _detect_source(self, cluster: LiveCluster) -> tuple[str, str | None]:
         """Return the current topic and the framework that wrote its newest dead letters, or None if there is none."""
-        from ktui.adapters.dlq.causes import (
-            detect_dead_letter_writer,  # Imported on the feed's thread, so that the screen does not wait.
-        )
-
         topic = self._topic
         return topic, await detect_dead_letter_writer(cluster.operator.admin, topic)
 

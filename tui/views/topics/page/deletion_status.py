@@ -1,12 +1,11 @@
 """Describes the status of a pending topic deletion."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.cluster.deletions import find_deletion_blockers
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
+lazy from ktui.adapters.changes.topics.warnings import brokers_with_verb
 
 BEING_DELETED: Final = "being deleted"
 
@@ -25,8 +24,6 @@ def describe_deletion_blockers(topic: Topic, snapshot: ClusterSnapshot) -> str |
     blockers = find_deletion_blockers(topic, snapshot)
     reasons: list[str] = []
     if blockers.brokers:
-        from ktui.adapters.changes.topics.warnings import brokers_with_verb
-
         reasons.append(f"{brokers_with_verb(blockers.brokers)} down")
     if blockers.moving:
         is_one = len(blockers.moving) == 1

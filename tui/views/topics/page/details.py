@@ -1,10 +1,8 @@
 """Polls the topic details that are needed only while a topic's page is open."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widget import Widget
 
@@ -13,10 +11,8 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.periodic_reader import PeriodicReader
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.polling.topic_details import TopicDetails
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
 
 PERIOD_S: Final = 5.0
 REQUEST_TIMEOUT_S: Final = 4.0
@@ -62,6 +58,4 @@ class DetailsReader:
         self._reader.refresh_if_due()
 
     async def _fetch_details(self, cluster: LiveCluster) -> TopicDetails:
-        from ktui.adapters.polling.topic_details import fetch_topic_details
-
         return await fetch_topic_details(cluster.pool, self._topic, timeout_s=REQUEST_TIMEOUT_S)

@@ -1,7 +1,5 @@
 """The group table for the groups that consume one topic, with their lag on that topic only."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The rows of a topic's event history, newest first."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from heapq import nlargest
 from math import inf
@@ -29,7 +27,7 @@ COLUMNS: Final = (
 MAX_ENTRIES: Final = 10_000
 """The maximum number of entries shown. Older ones remain available on the Events screen."""
 BATCH_SIZE: Final = 500
-HistoryMatch = tuple[EventGroup, int]
+type HistoryMatch = tuple[EventGroup, int]
 """An event group and the index of one of its entries."""
 
 

@@ -1,9 +1,7 @@
 """The rows for the most frequent keys of one topic."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.key_stats.model import KeyShare
@@ -11,9 +9,7 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.key_stats import format_key, format_key_partitions, format_share
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.records.decoding.decoder import Decoder
+lazy from ktui.adapters.records.decoding.decoder import Decoder
 
 COLUMNS: Final = (
     ColumnSpec("share", "SHARE", 7, Align.RIGHT),

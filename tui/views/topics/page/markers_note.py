@@ -1,9 +1,7 @@
 """The note on a topic's page that says that its rate includes transaction markers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widget import Widget
 
@@ -11,9 +9,8 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.polling.transaction_markers import has_recent_markers
 
 _PERIOD_S: Final = 900.0
 """Topics rarely start or stop using transactions, and the response lists every producer of the last day."""
@@ -49,7 +46,5 @@ class MarkersNote:
 
     async def _check(self, cluster: LiveCluster) -> str | None:
         """Return the topic's name if it has recent markers."""
-        from ktui.adapters.polling.transaction_markers import has_recent_markers
-
         topic = self._topic
         return topic.name if topic is not None and await has_recent_markers(cluster.pool, topic) else None

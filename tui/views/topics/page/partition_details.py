@@ -1,7 +1,5 @@
 """The details of the selected partition: its share of the traffic, replicas, top key, events and chart."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

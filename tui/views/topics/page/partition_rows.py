@@ -1,10 +1,8 @@
 """The rows of a topic's partitions, including the offsets that are polled while its page is open."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
@@ -15,9 +13,7 @@ from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.polling.topic_details import TopicDetails
+lazy from ktui.adapters.polling.topic_details import TopicDetails
 
 
 def _offset_cell(offset: int | None) -> TextRun:

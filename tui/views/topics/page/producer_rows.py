@@ -1,9 +1,7 @@
 """The rows for the producers of one topic."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.cells.values import time_cell
@@ -13,9 +11,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.polling.topic_producers import TopicProducer
+lazy from ktui.adapters.polling.topic_producers import TopicProducer
 
 COLUMNS: Final = (
     ColumnSpec("producer", "PRODUCER", 10, Align.RIGHT),

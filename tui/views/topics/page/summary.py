@@ -1,7 +1,5 @@
 """Formats the title and the summary lines of a topic's page."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

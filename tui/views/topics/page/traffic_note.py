@@ -1,7 +1,5 @@
 """The lines of a topic's page about its last write, its traffic mark, and why it has no past."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.topics import Topic

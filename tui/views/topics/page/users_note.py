@@ -1,10 +1,8 @@
 """The lines on a topic's page that say who uses or owns the topic."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widget import Widget
 
@@ -16,9 +14,8 @@ from ktui.tui.text.formats import first_few
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.topics.users.quick import find_topic_users
 
 _PERIOD_S: Final = 60.0
 _MAX_NAMES: Final = 3
@@ -63,8 +60,6 @@ class UsersNote:
 
     async def _search(self, cluster: LiveCluster) -> TopicUsers:
         # Imported on the feed's thread, so that the screen does not wait.
-        from ktui.adapters.topics.users.quick import find_topic_users
-
         topic = self._topic
         snapshot = self._state.snapshot
         names = frozenset(one.name for one in snapshot.topics)

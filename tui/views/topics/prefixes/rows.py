@@ -1,7 +1,5 @@
 """The columns, rows and sort orders of the totals by prefix."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from typing import Final, NamedTuple
 

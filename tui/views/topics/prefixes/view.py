@@ -1,7 +1,5 @@
 """The view of the totals by prefix."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from functools import cache
 from typing import ClassVar, Final

@@ -1,7 +1,5 @@
 """The rows of the topic review, and the details of the selected finding."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

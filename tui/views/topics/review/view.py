@@ -1,11 +1,9 @@
 """The view of the topic review screen."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from math import inf
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from textual import on
 
@@ -33,9 +31,7 @@ from ktui.tui.views.topics.review import rows
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row, RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 _SCROLLBAR_WIDTH: Final = 1
 _MIN_IDLE_MS: Final = 1_000

@@ -1,7 +1,5 @@
 """A simulated cluster whose reassignments take time. Each ListPartitionReassignments request is one tick."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The cost of watching a large cluster for under-replicated partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from types import SimpleNamespace
 

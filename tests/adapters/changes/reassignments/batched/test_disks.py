@@ -1,7 +1,5 @@
 """The check of the room on a reassignment's destinations."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.changes.reassignments.batched.disks import DiskReadings, require_room

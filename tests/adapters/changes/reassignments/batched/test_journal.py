@@ -1,7 +1,5 @@
 """Resuming and abandoning a batched reassignment, and the file that makes both possible."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import copy

@@ -1,7 +1,5 @@
 """The rate, the time estimate and the warning about a throttle that is too low."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

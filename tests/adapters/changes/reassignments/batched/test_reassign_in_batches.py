@@ -1,7 +1,5 @@
 """The rollback file of `partition reassign`, and its batched mode."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Scheduling, limits, pauses and interference during a batched reassignment."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace

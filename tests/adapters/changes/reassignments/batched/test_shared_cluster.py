@@ -1,7 +1,5 @@
 """A batched reassignment beside other operators and tools, filling disks, and a drained broker that fails."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Shared helpers for tests of blocking requests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Leaving the console while a healthy broker is responding does not withhold the requests of later commands."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import threading

@@ -1,7 +1,5 @@
 """At most one request that needs ZooKeeper is unanswered on a broker, and a healthy cluster is refused nothing."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

@@ -1,7 +1,5 @@
 """Stub ZooKeeper-mode brokers that count the request handlers blocked by an outage."""
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from collections import Counter

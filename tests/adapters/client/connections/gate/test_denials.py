@@ -1,7 +1,5 @@
 """Automatic requests leave out what was denied, and return what the broker would."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import nullcontext
 from functools import partial

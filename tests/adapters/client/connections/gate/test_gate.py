@@ -1,7 +1,5 @@
 """The traffic limit, on the simulated clock."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

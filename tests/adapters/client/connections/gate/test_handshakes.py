@@ -1,7 +1,5 @@
 """A TLS client and a listener that closes the connection, as a plaintext controller does."""
 
-from __future__ import annotations
-
 import socket
 
 import pytest

@@ -1,7 +1,5 @@
 """Mutates encoded responses for fuzz tests."""
 
-from __future__ import annotations
-
 import random
 
 

@@ -1,7 +1,5 @@
 """Random topics, and the rows that they must decode to."""
 
-from __future__ import annotations
-
 import random
 import uuid
 from typing import Any

@@ -1,7 +1,5 @@
 """Metadata responses for tests, encoded and decoded by kio as an independent implementation."""
 
-from __future__ import annotations
-
 import io
 import uuid
 from collections.abc import Iterable, Mapping, Sequence

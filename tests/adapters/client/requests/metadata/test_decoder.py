@@ -1,7 +1,5 @@
 """The Metadata decoder, compared with kio, and the changes that it reports between responses."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Corrupted responses raise ProtocolError or decode exactly as in kio."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """No request of ours can create a topic by accident: automatic creation is off in every Metadata request."""
 
-from __future__ import annotations
-
 import ast
 import importlib
 from collections.abc import Iterator

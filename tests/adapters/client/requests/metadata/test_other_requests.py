@@ -1,7 +1,5 @@
 """Metadata requests as decoded by kio, and requests that are never sent."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

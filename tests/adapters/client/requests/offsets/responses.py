@@ -1,7 +1,5 @@
 """ListOffsets responses of any version, encoded and decoded by kio."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from datetime import timedelta

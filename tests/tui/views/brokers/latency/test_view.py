@@ -1,7 +1,5 @@
 """Response times on the Brokers screen, and navigation to a slow broker's diagnosis."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.brokers.latency.model import Cause, LatencySnapshot, SlowBroker

@@ -1,7 +1,5 @@
 """Stub brokers and quorums for the safe-to-stop screen."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """`B` on a broker: whether it is safe to stop, why not, and which node is next."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Builds the history of a consumer group."""
 
-from __future__ import annotations
-
 from array import array
 
 from ktui.adapters.groups.history.commits import Commits

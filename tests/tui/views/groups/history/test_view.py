@@ -1,7 +1,5 @@
 """The group history screen."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

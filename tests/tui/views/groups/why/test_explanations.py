@@ -1,7 +1,5 @@
 """Every lag cause has a title and an explanation. Masked keys are omitted."""
 
-from __future__ import annotations
-
 import shlex
 
 import pytest

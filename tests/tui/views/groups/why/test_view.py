@@ -1,7 +1,5 @@
 """`W` on a group: its lag causes, their evidence, and navigation to the record."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 

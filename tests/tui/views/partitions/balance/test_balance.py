@@ -1,7 +1,5 @@
 """Balancing disks from the console: the form, planning, the running balance, and an unfinished one."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, nullcontext

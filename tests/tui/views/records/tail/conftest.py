@@ -1,7 +1,5 @@
 """Fixtures for tails that read records supplied by the test."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.tui.scripted_tail import Tails, patch_tails

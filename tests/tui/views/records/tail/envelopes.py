@@ -1,7 +1,5 @@
 """The history of one order in the envelopes that producers use most."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any

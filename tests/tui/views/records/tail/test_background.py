@@ -1,7 +1,5 @@
 """A tail while another screen is shown."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.records.tail_snapshot import StopReason, TailState

@@ -1,7 +1,5 @@
 """`t` on a group's partition shows its records, starting at the committed offset."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.records.tail_start import LastRecords, Offset

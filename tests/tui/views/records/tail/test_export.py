@@ -1,7 +1,5 @@
 """Exports of the record list, and how `ktui produce --json` imports them."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

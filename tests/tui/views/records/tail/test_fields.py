@@ -1,7 +1,5 @@
 """The columns of the Records screen: when the automatic ones change, and choosing them with `:fields`."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart

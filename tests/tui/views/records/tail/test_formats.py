@@ -1,7 +1,5 @@
 """The Records screen detects formats, names them, and lets the user override them."""
 
-from __future__ import annotations
-
 import gzip
 
 import pytest

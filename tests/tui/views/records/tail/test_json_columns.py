@@ -1,7 +1,5 @@
 """The fields that differ become columns, and the other fields are shown as text."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The preview says what has changed since the last loaded record with the same key."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The columns of a tail grow with its records."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

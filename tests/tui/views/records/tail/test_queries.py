@@ -1,7 +1,5 @@
 """The queries that the Records screen builds."""
 
-from __future__ import annotations
-
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.views.records.tail.queries import counting_by
 

@@ -1,7 +1,5 @@
 """An open record says which groups have committed past it."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.groups.model import GroupPartition, LagStatus

@@ -1,7 +1,5 @@
 """Accumulated filters, counts, the latest record per key and exports on the Records screen."""
 
-from __future__ import annotations
-
 import asyncio
 import csv
 from pathlib import Path

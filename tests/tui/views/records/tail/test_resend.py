@@ -1,7 +1,5 @@
 """Resending a record with `P`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from unittest.mock import AsyncMock, Mock
 

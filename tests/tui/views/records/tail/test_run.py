@@ -1,7 +1,5 @@
 """A tail run that reports a result before its constructor has returned."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Navigation from a record to its writer schema, and from the schema to the topics that use it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Searching several topics, and `F` on a record."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart

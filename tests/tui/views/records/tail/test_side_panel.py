@@ -1,7 +1,5 @@
 """The side panel shows the selected record, and the fields that differ become columns."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A tail that has stopped after a minute in the background, or because nothing can be read."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """`8`: the list of topics to read."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The Records screen in the web view."""
 
-from __future__ import annotations
-
 from datetime import timedelta, timezone
 
 import pytest

@@ -1,7 +1,5 @@
 """Builds the history of a topic."""
 
-from __future__ import annotations
-
 from ktui.adapters.events.entries import TimelineEntry
 from ktui.adapters.events.event_group import TimelineSnapshot
 from ktui.tui.lists.name_filter import NameFilter

@@ -1,7 +1,5 @@
 """Sample key statistics."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, Skew, SkewCause

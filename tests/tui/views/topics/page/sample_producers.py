@@ -1,7 +1,5 @@
 """A sample producer of a topic."""
 
-from __future__ import annotations
-
 from ktui.adapters.client.requests.describe_producers import ActiveProducer
 from ktui.adapters.client.requests.transactions import Transaction
 from ktui.adapters.polling.topic_producers import TopicProducer

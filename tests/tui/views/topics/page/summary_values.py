@@ -1,7 +1,5 @@
 """Reads values from the topic summary."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

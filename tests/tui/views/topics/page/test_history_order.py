@@ -1,7 +1,5 @@
 """A topic's history is in time order, and each row names its own cause."""
 
-from __future__ import annotations
-
 import pytest
 
 from ktui.adapters.cluster.model import Mode

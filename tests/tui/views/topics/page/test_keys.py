@@ -1,7 +1,5 @@
 """The keys tab of a topic's page."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from pathlib import Path
@@ -13,7 +11,6 @@ import pytest
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.key_stats import sampler
@@ -22,6 +19,7 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
+from tests.tui.views.read_stubs import stub_topic_details
 from tests.tui.views.topics.page.sample_key_stats import STATS, shares
 
 pytestmark = pytest.mark.slow
@@ -56,8 +54,8 @@ def samples(monkeypatch: pytest.MonkeyPatch) -> Sampler:
     async def details(*_: object, **__: object) -> TopicDetails:
         return TopicDetails()
 
-    monkeypatch.setattr(topic_details, "fetch_topic_details", details)
-    monkeypatch.setattr(sampler, "sample_keys", stub := Sampler())
+    stub_topic_details(monkeypatch, details)
+    monkeypatch.setattr("ktui.tui.views.topics.page.tabs.keys.sample_keys", stub := Sampler())
     return stub
 
 

@@ -1,7 +1,5 @@
 """The producers tab of a topic's page."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
@@ -10,13 +8,13 @@ import pytest
 
 from ktui.adapters.client.requests.describe_producers import ActiveProducer
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
-from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
+from tests.tui.views.read_stubs import stub_topic_details
 from tests.tui.views.topics.page.sample_producers import AT_MS, WRITER
 
 pytestmark = pytest.mark.slow
@@ -31,8 +29,8 @@ def set_response(monkeypatch: pytest.MonkeyPatch, result: TopicProducers | Adapt
     async def details(*_: Any, **__: Any) -> TopicDetails:
         return TopicDetails()
 
-    monkeypatch.setattr(topic_producers, "fetch_topic_producers", fetch)
-    monkeypatch.setattr(topic_details, "fetch_topic_details", details)
+    monkeypatch.setattr("ktui.tui.views.topics.page.tabs.producers.fetch_topic_producers", fetch)
+    stub_topic_details(monkeypatch, details)
 
 
 async def show(ui: Console) -> None:

@@ -1,18 +1,16 @@
 """The lines on a topic's page that say who uses the topic."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
 
 from ktui.adapters.polling import topic_details
-from ktui.adapters.topics.users import quick
 from ktui.adapters.topics.users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.tui.builders import small
 from tests.tui.harness import console
+from tests.tui.views.read_stubs import stub_topic_details
 
 
 @pytest.mark.slow
@@ -26,10 +24,10 @@ async def test_topic_page_does_not_show_the_clients_of_the_previously_opened_top
         TopicUser(UserKind.SHARE_GROUP, Role.CONSUMER, "workers", "committed offsets"),
     )
     found = {"orders": TopicUsers(users, (Gap(Check.CONNECTORS, "refused"),)), other: TopicUsers()}
-    monkeypatch.setattr(quick, "find_topic_users", AsyncMock(return_value=found))
     monkeypatch.setattr(
-        topic_details, "fetch_topic_details", AsyncMock(return_value=topic_details.TopicDetails())
+        "ktui.tui.views.topics.page.users_note.find_topic_users", AsyncMock(return_value=found)
     )
+    stub_topic_details(monkeypatch, AsyncMock(return_value=topic_details.TopicDetails()))
     async with console(snapshot, cluster=SimpleNamespace(pool=None, target=None)) as ui:
         await ui.app.show_place(Location(ScreenName.TOPIC, "orders"))
         await ui.until(lambda: "not checked: connectors (refused)" in ui.text)

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 
@@ -10,7 +8,6 @@ from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -21,6 +18,7 @@ from ktui.tui.views.topics.page.tabs import TABS
 from tests.tui import group_builders
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import console
+from tests.tui.views.read_stubs import stub_topic_details
 from tests.tui.views.topics.page.summary_values import value
 
 
@@ -49,8 +47,8 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     async def producers(pool: Any, topic: Topic, brokers: Any, *, timeout_s: float) -> TopicProducers:
         return TopicProducers()
 
-    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
-    monkeypatch.setattr(topic_producers, "fetch_topic_producers", producers)
+    stub_topic_details(monkeypatch, fetch)
+    monkeypatch.setattr("ktui.tui.views.topics.page.tabs.producers.fetch_topic_producers", producers)
     return made
 
 
@@ -184,7 +182,7 @@ async def test_config_tab_explains_why_it_is_empty(cluster: Cluster, monkeypatch
     async def fail(*_: Any, **__: Any) -> TopicDetails:
         raise NoResponseError("No broker is responding.")
 
-    monkeypatch.setattr(topic_details, "fetch_topic_details", fail)
+    stub_topic_details(monkeypatch, fail)
     async with console(small(), cluster=cluster) as ui:
         await ui.press("3", "p", "enter", "tab")
         await ui.until(lambda: "The console is paused. Press p to resume." in ui.text)
@@ -200,7 +198,7 @@ async def test_config_filter_selects_the_exact_name_rather_than_a_longer_match(m
             {}, {}, None, tuple(value(name, "1000", ConfigSource.DEFAULT) for name in names), ()
         )
 
-    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
+    stub_topic_details(monkeypatch, fetch)
     async with console(small(), cluster=Cluster()) as ui:
         await ui.app.dispatch.go(Location(ScreenName.TOPIC, "orders", "configuration"))
         await ui.until(lambda: "retention.ms" in ui.text)

@@ -1,7 +1,5 @@
 """A stub topic review."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The `:review` screen."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

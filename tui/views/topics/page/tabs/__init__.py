@@ -4,8 +4,6 @@ Start with the base class in `tab.py`. `TABS` lists the tabs in the order in whi
 them.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from ktui.tui.views.topics.page.tabs.access import AccessTab

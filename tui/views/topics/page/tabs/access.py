@@ -1,9 +1,7 @@
 """The access tab of a topic's page."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.indirect_grants import indirect_grants
@@ -18,9 +16,7 @@ from ktui.tui.views.topics.page.tabs.tab import TabContext, TopicTab
 from ktui.widgets.forms.confirm import Notice
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
 from ktui.widgets.text.cells import Line
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 5.0
 

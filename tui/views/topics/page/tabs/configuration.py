@@ -1,7 +1,5 @@
 """The configuration tab of a topic's page."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ktui.adapters.cluster.model import ReadFailure
@@ -12,6 +10,8 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topics.page.tabs.tab import TopicTab, age_note
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
 from ktui.widgets.text.cells import Line
+lazy from ktui.adapters.changes.topics.configs import ConfigOwner
+lazy from ktui.tui.dialogs.config_details import ConfigDetails
 
 
 class ConfigurationTab(TopicTab):
@@ -49,9 +49,6 @@ class ConfigurationTab(TopicTab):
 
     def open_row(self) -> None:
         """Show the details of the config under the cursor."""
-        from ktui.adapters.changes.topics.configs import ConfigOwner
-        from ktui.tui.dialogs.config_details import ConfigDetails
-
         details = self.context.details.details
         for value in (details and details.configs) or ():
             if value.name == self.table.cursor_key:

@@ -1,7 +1,5 @@
 """The groups tab of a topic's page."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 
 from ktui.adapters.cluster.model import ReadFailure

@@ -1,7 +1,5 @@
 """The history tab of a topic's page."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 
 from ktui.adapters.cluster.topics import Topic

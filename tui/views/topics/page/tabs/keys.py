@@ -1,11 +1,9 @@
 """The keys tab of a topic's page."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
@@ -25,10 +23,13 @@ from ktui.tui.views.topics.page.tabs.tab import TabContext, TopicTab
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.records.decoding.decoder import Decoder
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.records.decoding.decoder import Decoder
+lazy from ktui.adapters.records.decoding.format_sample import sample_records
+lazy from ktui.adapters.records.key_stats.sampler import sample_keys
+lazy from ktui.adapters.records.visitors import key_refusal
+lazy from ktui.tui.views.records.tail.read_options import create_decoder
+lazy from ktui.tui.views.records.tail.trace_form import key_filter
 
 LISTED_KEYS: Final = 100
 _MAX_FILTER_KEY_BYTES: Final = 4_096
@@ -49,8 +50,6 @@ class _Sampling:
         """The text for a sample that is being taken. It is written on the feed's thread."""
 
     async def _sample(self, cluster: LiveCluster) -> KeyStats:
-        from ktui.adapters.records.key_stats.sampler import sample_keys
-
         self.progress = "Sampling records…"
         try:
             return await sample_keys(cluster.pool, self.topic, progress=self._set_progress)
@@ -77,8 +76,6 @@ class KeysTab(TopicTab):
 
     @cached_property
     def _decoder(self) -> Decoder:
-        from ktui.tui.views.records.tail.read_options import create_decoder
-
         return create_decoder(self.state.settings, self._schema_loaded, AUTO_FORMATS)
 
     @property
@@ -89,7 +86,6 @@ class KeysTab(TopicTab):
         """Return why a web visitor may not see the counts, which would tell masked keys apart."""
         if not self.state.settings.is_for_visitor:
             return None
-        from ktui.adapters.records.visitors import key_refusal
 
         stats = None if self._sampling is None else self._sampling.reader.value
         headers = tuple(header for key in (stats.keys if stats else ()) for header in key.record.headers)
@@ -134,8 +130,6 @@ class KeysTab(TopicTab):
         if self.context.view.is_shown:
             self._sampling.reader.refresh_if_due()
         if (stats := self._stats) is not None and stats is not self._listed:
-            from ktui.adapters.records.decoding.format_sample import sample_records
-
             self._decoder.samples = sample_records(topic.name, [key.record for key in stats.keys])
             self._model = TupleModel(key_rows.rows(stats.keys[:LISTED_KEYS], self._decoder))
             self._listed = stats
@@ -209,8 +203,6 @@ class KeysTab(TopicTab):
 
     def open_row(self) -> None:
         """Tail the selected key. A filter would show a masked key, so its partition is tailed instead."""
-        from ktui.tui.views.records.tail.trace_form import key_filter
-
         stats = self._stats
         index = self.table.cursor_key
         if stats is None or not isinstance(index, int):

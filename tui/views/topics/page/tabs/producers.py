@@ -1,9 +1,7 @@
 """The producers tab of a topic's page."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ktui.adapters.cluster.model import BrokerState, ReadFailure
 from ktui.adapters.cluster.topics import Topic
@@ -13,10 +11,8 @@ from ktui.tui.views.topics.page import producer_rows
 from ktui.tui.views.topics.page.tabs.tab import TopicTab
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
 from ktui.widgets.text.cells import Line
-
-if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.polling.topic_producers import TopicProducers
+lazy from ktui.adapters.live.connect import LiveCluster
+lazy from ktui.adapters.polling.topic_producers import TopicProducers, fetch_topic_producers
 
 PERIOD_S: Final = 10.0
 RESPONSE_TIMEOUT_S: Final = 5.0
@@ -58,8 +54,6 @@ class ProducersTab(TopicTab):
 
     async def _fetch_producers(self, cluster: LiveCluster) -> TopicProducers:
         """Fetch the producers of the displayed topic and their transactions."""
-        from ktui.adapters.polling.topic_producers import TopicProducers, fetch_topic_producers
-
         topic = self._topic
         if topic is None:
             return TopicProducers()

@@ -1,7 +1,5 @@
 """The base class for the tabs of a topic's page."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from typing import ClassVar, Final
 
