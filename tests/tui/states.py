@@ -300,9 +300,13 @@ def no_permission() -> State:
         "list of groups": "needs Describe on Cluster, or on each group",
         "reassignments": "needs Describe on Cluster",
     }
-    faults = tuple(ReadFailure(what, "broker 1", reason, NOW - 300) for what, reason in needs.items())
+    faults = tuple(
+        ReadFailure(what, "broker 1", reason, NOW - 300, kind=FailureKind.DENIED)
+        for what, reason in needs.items()
+    )
     topics = (replace(each, settings=TopicSettings()) for each in small().topics)
     snapshot = kraft(topics, faults=faults, quorum=None, controller=None, controller_reason=needs["quorum"])
+    snapshot = replace(snapshot, controller_failure_kind=FailureKind.DENIED)
     return State(snapshot, _without(ScreenName.PARTITIONS, ScreenName.EVENTS))
 
 
