@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dlq.dead_letter import (
     DeadLetter,
@@ -90,7 +91,7 @@ class CauseReport:
     records: int
     unread: int
     """The number of offsets left for the next step to read."""
-    faults: tuple[str, ...]
+    faults: tuple[FailureReason, ...]
     sent: Set[RecordId]
     sent_to: Mapping[str | None, Set[RecordId]] = field(default_factory=dict)
 
@@ -201,7 +202,7 @@ class CauseCounter:
                 )
         causes = [counted.summarize(cause, sent) for cause, counted in self._accumulators.items()]
         causes.sort(key=lambda entry: (-entry.count, entry.cause.id))
-        faults = (*log.error_messages(), *self._limit_warnings())
+        faults = (*log.failures(), *map(FailureReason, self._limit_warnings()))
         return CauseReport(
             topic=self.topic,
             causes=tuple(causes),

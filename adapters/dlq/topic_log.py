@@ -19,6 +19,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     RequestError,
 )
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.steps import StepTimer
@@ -70,7 +71,7 @@ class TopicLog:
     def __init__(self, brokers: TopicAccess, topic: TopicDescription) -> None:
         self.name = topic.name
         self.id = topic.id
-        self.faults: dict[int, str] = {}
+        self.faults: dict[int, FailureReason] = {}
         """The reason that a partition was not read to the end, by partition."""
         self._fault_cause: FailureCause | None = None
         self.damage: dict[int, str] = {}
@@ -207,11 +208,11 @@ class TopicLog:
             self.damage[partition] = reason
         if stream.is_done and stream.position < stream.stop:
             truncated = f"the log now ends at offset {stream.position:,}"
-            self.faults[partition] = _STILL_OPEN if stream.is_held_back else truncated
+            self.faults[partition] = FailureReason(_STILL_OPEN if stream.is_held_back else truncated)
         return not stream.is_done
 
     def _add_fault(self, partition: int, error: AdapterError) -> None:
-        self.faults[partition] = str(error)
+        self.faults[partition] = FailureReason.from_error(error)
         self._fault_cause = error.cause
 
     def unread_error(self) -> NoResponseError:
@@ -220,19 +221,22 @@ class TopicLog:
 
     def error_messages(self) -> tuple[str, ...]:
         """Return one message for each reason that part of the topic could not be read."""
-        by_reason: dict[str, list[str]] = {}
+        return tuple(failure.text for failure in self.failures())
+
+    def failures(self) -> Iterator[FailureReason]:
+        """Yield each of the `error_messages` with its kind."""
+        by_reason: dict[FailureReason, list[str]] = {}
         for partition, reason in sorted(self.faults.items()):
             by_reason.setdefault(reason, []).append(str(partition))
-        unread = (
-            f"{plural(len(partitions), 'Partition')} {', '.join(partitions)} of {self.name} "
-            f"could not be read to the end: {reason.rstrip('.')}."
-            for reason, partitions in by_reason.items()
-        )
-        return (
-            *unread,
-            *self._held_back_messages(),
-            *(f"Some records in {self.name} could not be read: {damage}." for damage in self.damage.values()),
-        )
+        for reason, partitions in by_reason.items():
+            text = (
+                f"{plural(len(partitions), 'Partition')} {', '.join(partitions)} of {self.name} "
+                f"could not be read to the end: {reason.text.rstrip('.')}."
+            )
+            yield FailureReason(text, reason.kind)
+        yield from map(FailureReason, self._held_back_messages())
+        for damage in self.damage.values():
+            yield FailureReason(f"Some records in {self.name} could not be read: {damage}.")
 
     def _held_back_messages(self) -> Iterator[str]:
         """Yield a message about the offsets that open transactions hold back, if there are any."""

@@ -137,10 +137,15 @@ async def fetch_topic_producers(
         for fault_name, by_broker in ((_PRODUCERS, errors), ("transactional IDs", failed))
         for broker, error in by_broker.items()
     )
-    reasons = dict.fromkeys(
-        verdict.reason for verdict in diagnosis.verdicts.values() if verdict.reason is not None
+    reasons = {
+        verdict.reason: verdict.failure_kind
+        for verdict in diagnosis.verdicts.values()
+        if verdict.reason is not None
+    }
+    unknown = (
+        ReadFailure("transaction status", topic.name, reason, time.time(), kind=kind)
+        for reason, kind in reasons.items()
     )
-    unknown = (ReadFailure("transaction status", topic.name, reason, time.time()) for reason in reasons)
     return TopicProducers(tuple(listed), (*unknown, *faults))
 
 

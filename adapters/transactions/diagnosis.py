@@ -22,7 +22,8 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.coordinator_partition import probe_names
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
-from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.common.errors import AdapterError, FailureKind, NotSupportedError, RequestError
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.transactions.verdict import (
     NOT_QUERIED,
     CoordinatorReport,
@@ -34,9 +35,13 @@ from ktui.frozen import frozen
 
 type ProducerKey = tuple[str, int, int]
 """A topic, partition and producer ID."""
-_UNSUPPORTED_REASON: Final = "the brokers do not support ListTransactions, which requires Kafka 3.0 or later"
-_HIDDEN_REASON: Final = (
-    "the transactional ID may be hidden from this principal (requires Describe on TransactionalId *)"
+_UNSUPPORTED_REASON: Final = FailureReason(
+    "the brokers do not support ListTransactions, which requires Kafka 3.0 or later"
+)
+"""This has no kind, because the note for unsupported data would not name the release."""
+_HIDDEN_REASON: Final = FailureReason(
+    "the transactional ID may be hidden from this principal (requires Describe on TransactionalId *)",
+    FailureKind.DENIED,
 )
 
 
@@ -76,7 +81,7 @@ class _Report(NamedTuple):
     """One broker's transactions, and the coordinators according to that broker before and after it listed them."""
 
     transactions: Mapping[int, Transaction]
-    leaders: tuple[tuple[_Leader, ...] | AdapterError, ...]
+    leaders: tuple[tuple[_Leader, ...] | FailureReason, ...]
 
 
 class _Listing(NamedTuple):
@@ -84,7 +89,7 @@ class _Listing(NamedTuple):
 
     transactions: Mapping[int, Transaction]
     errors: Mapping[int, AdapterError]
-    coordinators: tuple[_Leader, ...] | str
+    coordinators: tuple[_Leader, ...] | FailureReason
     """The leader of each `__transaction_state` partition, or the reason why one may be missing from the listing."""
 
 
@@ -113,7 +118,7 @@ async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionPro
     topics = {entry.topic for entry in open_entries}
     listing = await _list_transactions(brokers, ids, topics)
     coordinators = listing.coordinators
-    hidden_reason: str | None = NOT_QUERIED
+    hidden_reason: FailureReason | None = NOT_QUERIED
     if isinstance(coordinators, tuple) and any(
         entry.producer.id not in listing.transactions for entry in open_entries
     ):
@@ -122,8 +127,8 @@ async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionPro
             # The probes say nothing about the earlier listing: a coordinator or an ACL may be newer than it.
             listing = await _list_transactions(brokers, ids, topics)
             if listing.coordinators != coordinators:
-                hidden_reason = f"the leaders of {TRANSACTION_TOPIC} have just changed"
-    incomplete_reason = listing.coordinators if isinstance(listing.coordinators, str) else None
+                hidden_reason = FailureReason(f"the leaders of {TRANSACTION_TOPIC} have just changed")
+    incomplete_reason = listing.coordinators if isinstance(listing.coordinators, FailureReason) else None
     view = CoordinatorReport(listing.transactions, incomplete_reason, hidden_reason)
     verdicts = {entry.key: _verdict_for(entry, view, is_still_open=True) for entry in open_entries}
     suspects = [entry for entry in open_entries if verdicts[entry.key].status is TransactionStatus.HANGING]
@@ -177,58 +182,60 @@ async def _query_broker(
         return error
 
 
-async def _fetch_coordinators(link: Link, topics: Collection[str]) -> tuple[_Leader, ...] | AdapterError:
-    """Fetch the leaders of `__transaction_state`, or return an error if the broker's response lacks them.
+async def _fetch_coordinators(link: Link, topics: Collection[str]) -> tuple[_Leader, ...] | FailureReason:
+    """Fetch the leaders of `__transaction_state`, or return why the broker's response lacks them.
 
     DescribeTransactions silently omits topics that the principal may not describe, so `topics` are checked too.
     """
     try:
         metadata = await read_named_metadata(link, sorted({TRANSACTION_TOPIC, *topics}))
     except RequestError as error:
-        return error
+        return FailureReason.from_error(error)
     for name, code in metadata.topic_errors.items():
-        reason = error_for_code(code, needs=f"Describe on Topic {name}")
-        return AdapterError(f"cannot describe {name}: {reason}")
+        rejection = error_for_code(code, needs=f"Describe on Topic {name}")
+        return FailureReason.from_error(rejection, f"cannot describe {name}: ")
     table = next((topic.table for topic in metadata.topics if topic.name == TRANSACTION_TOPIC), None)
     leaders = (
         ()
         if table is None
         else tuple(_Leader(partition.leader, partition.leader_epoch) for partition in partitions(table))
     )
-    return leaders or AdapterError(f"{TRANSACTION_TOPIC} has no partitions")
+    return leaders or FailureReason(f"{TRANSACTION_TOPIC} has no partitions")
 
 
 def _agreed_coordinators(
     reports: Mapping[int, _Report], errors: Mapping[int, AdapterError]
-) -> tuple[_Leader, ...] | str:
+) -> tuple[_Leader, ...] | FailureReason:
     """Return the coordinators if all of them responded, or else why one may be missing from the reports."""
     views = [leaders for report in reports.values() for leaders in report.leaders]
     if not views:
-        return _failure_reason(*min(errors.items())) if errors else "no broker was queried"
+        return _failure_reason(*min(errors.items())) if errors else FailureReason("no broker was queried")
     leaders = views[0]
-    if isinstance(leaders, AdapterError):
-        return str(leaders)
+    if isinstance(leaders, FailureReason):
+        return leaders
     for index, leader in enumerate(leaders):
         if leader.id < 0:
-            return f"{TRANSACTION_TOPIC}-{index} has no leader"
+            return FailureReason(f"{TRANSACTION_TOPIC}-{index} has no leader")
         if leader.id in errors:
             return _failure_reason(leader.id, errors[leader.id])
         if leader.id not in reports:
-            return f"broker {leader.id}, a transaction coordinator, was not queried"
+            return FailureReason(f"broker {leader.id}, a transaction coordinator, was not queried")
     listed = [id_ for report in reports.values() for id_ in report.transactions]
     if any(other != leaders for other in views) or len(listed) != len(set(listed)):
-        return f"the brokers disagree about the leaders of {TRANSACTION_TOPIC}"
+        return FailureReason(f"the brokers disagree about the leaders of {TRANSACTION_TOPIC}")
     return leaders
 
 
-def _failure_reason(broker: int, error: AdapterError) -> str:
-    """Return the message that explains why a broker did not report its transactions."""
+def _failure_reason(broker: int, error: AdapterError) -> FailureReason:
+    """Return why a broker did not report its transactions."""
     if isinstance(error, NotSupportedError):
         return _UNSUPPORTED_REASON
-    return f"broker {broker} did not report its transactions: {error}"
+    return FailureReason.from_error(error, f"broker {broker} did not report its transactions: ")
 
 
-async def _hidden_reason(brokers: Mapping[int, Link], coordinators: Sequence[_Leader]) -> str | None:
+async def _hidden_reason(
+    brokers: Mapping[int, Link], coordinators: Sequence[_Leader]
+) -> FailureReason | None:
     """Return why ListTransactions may omit an ID, or None if every coordinator lists all of its IDs."""
     probes: dict[int, list[str]] = {}
     for leader, probe in zip(coordinators, probe_names(len(coordinators)), strict=True):
@@ -239,7 +246,7 @@ async def _hidden_reason(brokers: Mapping[int, Link], coordinators: Sequence[_Le
     return next(filter(None, reasons), None)
 
 
-async def _probe_coordinator(broker: int, link: Link, probe_ids: Sequence[str]) -> str | None:
+async def _probe_coordinator(broker: int, link: Link, probe_ids: Sequence[str]) -> FailureReason | None:
     """Return why this coordinator may omit a transactional ID from its listing, or None if it omits none.
 
     Brokers can differ in their authorizer and their super users. A KRaft broker also reports itself as the
@@ -252,7 +259,7 @@ async def _probe_coordinator(broker: int, link: Link, probe_ids: Sequence[str]) 
         ):
             return _HIDDEN_REASON
     except AdapterError as error:
-        return f"cannot check whether ACLs hide the transactional ID: {error}"
+        return FailureReason.from_error(error, "cannot check whether ACLs hide the transactional ID: ")
     try:
         await describe_transactions(link, probe_ids)
     except AdapterError as error:

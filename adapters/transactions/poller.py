@@ -15,6 +15,7 @@ from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.transactions.examination import examine, listed_by_coordinators, unexamined
@@ -200,11 +201,11 @@ class TransactionPoller(PollLoop):
         return found
 
     def _carry_over(
-        self, unread: Mapping[TopicPartition, str], listed: Collection[TopicPartition]
+        self, unread: Mapping[TopicPartition, FailureReason], listed: Collection[TopicPartition]
     ) -> list[PartitionTransaction]:
         """Return the previous scan's doubtful transactions on unread partitions, whose verdict is now unknown."""
         return [
-            replace(transaction, verdict=unknown_verdict(unread[key]))
+            replace(transaction, verdict=unknown_verdict(unread[key].text, unread[key].kind))
             for transaction in self._latest.transactions
             if (key := transaction.topic_partition) in unread and key not in listed
             if transaction.start_offset is not None and transaction.status is not TransactionStatus.LIVE
@@ -232,5 +233,5 @@ def _faults(unread: UnreadPartitions, now: float) -> tuple[ReadFailure, ...]:
     faults = []
     for reason, ((topic, index), count) in list(unread.summarize().items())[:_MAX_FAULTS]:
         more = and_more(count - 1)
-        faults.append(ReadFailure(TRANSACTIONS, f"{topic}-{index}{more}", reason, now))
+        faults.append(ReadFailure(TRANSACTIONS, f"{topic}-{index}{more}", reason.text, now, kind=reason.kind))
     return tuple(faults)

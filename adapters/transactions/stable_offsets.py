@@ -9,7 +9,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cache, partial
 from itertools import compress, count, pairwise
 from operator import itemgetter, lt
 from typing import Final, NamedTuple
@@ -17,7 +17,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, describe_error_code
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests.offsets import wire
 from ktui.adapters.client.requests.offsets.denied_topics import request_offsets
 from ktui.adapters.client.requests.offsets.table import EndOffsets, OffsetRows, decode
@@ -25,13 +25,15 @@ from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
 from ktui.adapters.transactions.unread_partitions import UnreadPartitions
 
-_NO_LEADER_REASON: Final = "the partition has no leader"
-_UNSUPPORTED_REASON: Final = "the server does not report last stable offsets"
-_OMITTED_REASON: Final = "the leader omitted the partition from its response"
-_DENIED_REASON: Final = describe_error_code(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+_NO_LEADER_REASON: Final = FailureReason("the partition has no leader")
+_UNSUPPORTED_REASON: Final = FailureReason("the server does not report last stable offsets")
+"""This has no kind, because the note for unsupported data would not say what the server lacks."""
+_OMITTED_REASON: Final = FailureReason("the leader omitted the partition from its response")
+_DENIED_REASON: Final = FailureReason.from_error(error_for_code(ErrorCode.TOPIC_AUTHORIZATION_FAILED))
 
 
 class HeldRange(NamedTuple):
@@ -112,7 +114,9 @@ async def scan_offsets(pool: LinkPool, topics: Iterable[Topic], *, timeout_s: fl
                 await run_steps(_compare(scan, led, await _decode(ends), await _decode(stable)))
         except AdapterError as error:
             reason = (
-                _UNSUPPORTED_REASON if isinstance(error, NotSupportedError) else f"broker {leader}: {error}"
+                _UNSUPPORTED_REASON
+                if isinstance(error, NotSupportedError)
+                else FailureReason.from_error(error, f"broker {leader}: ")
             )
             await run_steps(_mark_unread(scan, led, reason))
 
@@ -128,8 +132,10 @@ async def read_offsets(client: KafkaClient, partitions: Collection[TopicPartitio
     stable_offsets = await client.list_offsets(partitions, OffsetSpec.LATEST, read_committed=True)
     for key, end in ends.items():
         stable = stable_offsets[key]
-        if isinstance(end, AdapterError) or isinstance(stable, AdapterError):
-            scan.unread[key] = str(end if isinstance(end, AdapterError) else stable)
+        if isinstance(end, AdapterError):
+            scan.unread[key] = FailureReason.from_error(end)
+        elif isinstance(stable, AdapterError):
+            scan.unread[key] = FailureReason.from_error(stable)
         elif stable < end:
             scan.held[key] = HeldRange(stable, end)
     return scan
@@ -164,7 +170,7 @@ def _group_by_leader(scan: OffsetScan, topics: Iterable[Topic]) -> Steps[Mapping
     return leaders
 
 
-def _mark_unread(scan: OffsetScan, led: _LedPartitions, reason: str) -> Steps[None]:
+def _mark_unread(scan: OffsetScan, led: _LedPartitions, reason: FailureReason) -> Steps[None]:
     """Record all partitions of one leader as unread."""
     for chunk in step_chunks(led):
         for name, indexes in chunk:
@@ -206,13 +212,18 @@ def _compare(scan: OffsetScan, led: _LedPartitions, ends: EndOffsets, stable: En
             if end_row is None or stable_row is None:
                 scan.unread[name, index] = _OMITTED_REASON
             elif code := ends.rows.errors[end_row] or stable.rows.errors[stable_row]:
-                scan.unread[name, index] = describe_error_code(code)
+                scan.unread[name, index] = _reason_for_code(code)
                 scan.rejected.append((name, index))
             elif stable.offsets[stable_row] < ends.offsets[end_row]:
                 scan.held[name, index] = HeldRange(stable.offsets[stable_row], ends.offsets[end_row])
         if pace.is_over():
             yield
             pace.restart()
+
+
+@cache  # A scan may get the same code for every partition.
+def _reason_for_code(code: int) -> FailureReason:
+    return FailureReason.from_error(error_for_code(code))
 
 
 def _are_aligned(first: OffsetRows, second: OffsetRows, requested: int) -> bool:

@@ -6,11 +6,12 @@ from collections.abc import Collection, Iterator, KeysView, MutableMapping, Sequ
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.failure_reason import FailureReason
 
 _READ: Final = 0
 
 
-class UnreadPartitions(MutableMapping[TopicPartition, str]):
+class UnreadPartitions(MutableMapping[TopicPartition, FailureReason]):
     """A mapping from partition to the reason why it could not be read.
 
     An outage can make a million partitions unreadable. A `dict` would need over 100 bytes for each, and this class
@@ -18,8 +19,8 @@ class UnreadPartitions(MutableMapping[TopicPartition, str]):
     """
 
     def __init__(self) -> None:
-        self._reasons = [""]
-        self._codes: dict[str, int] = {}
+        self._reasons = [FailureReason("")]
+        self._codes: dict[FailureReason, int] = {}
         """The position of each reason in `_reasons`."""
         self._by_topic: dict[str, array[int]] = {}
         """The code of each partition's reason, by topic and partition index. `_READ` marks an absent entry."""
@@ -29,7 +30,7 @@ class UnreadPartitions(MutableMapping[TopicPartition, str]):
         """Return the names of the topics that have an unread partition."""
         return self._by_topic.keys()
 
-    def add(self, topic: str, indexes: Sequence[int], reason: str) -> None:
+    def add(self, topic: str, indexes: Sequence[int], reason: FailureReason) -> None:
         """Record one reason for several partitions of a topic."""
         if not indexes:
             return
@@ -41,7 +42,7 @@ class UnreadPartitions(MutableMapping[TopicPartition, str]):
         for index in indexes:
             codes[index] = code
 
-    def summarize(self) -> dict[str, tuple[TopicPartition, int]]:
+    def summarize(self) -> dict[FailureReason, tuple[TopicPartition, int]]:
         """Return the first partition and the number of partitions for each reason."""
         counts = Counter[int]()
         first: dict[int, TopicPartition] = {}
@@ -51,7 +52,7 @@ class UnreadPartitions(MutableMapping[TopicPartition, str]):
                 first |= {code: (topic, codes.index(code)) for code in counts if code not in first}
         return {self._reasons[code]: (key, counts[code]) for code, key in first.items() if code != _READ}
 
-    def overlaps(self, other: UnreadPartitions, *, ignoring: Collection[str]) -> bool:
+    def overlaps(self, other: UnreadPartitions, *, ignoring: Collection[FailureReason]) -> bool:
         """Return whether a partition is unread in both mappings, each time for a reason that is not ignored."""
         ours = self._codes_except(ignoring)
         theirs = other._codes_except(ignoring)
@@ -62,17 +63,17 @@ class UnreadPartitions(MutableMapping[TopicPartition, str]):
             for code, other_code in zip(codes, other._by_topic.get(topic, ()), strict=False)
         )
 
-    def _codes_except(self, reasons: Collection[str]) -> set[int]:
+    def _codes_except(self, reasons: Collection[FailureReason]) -> set[int]:
         return {code for reason, code in self._codes.items() if reason not in reasons}
 
-    def __getitem__(self, key: TopicPartition) -> str:
+    def __getitem__(self, key: TopicPartition) -> FailureReason:
         topic, index = key
         codes = self._by_topic.get(topic, ())
         if not 0 <= index < len(codes) or codes[index] == _READ:
             raise KeyError(key)
         return self._reasons[codes[index]]
 
-    def __setitem__(self, key: TopicPartition, reason: str) -> None:
+    def __setitem__(self, key: TopicPartition, reason: FailureReason) -> None:
         self.add(key[0], (key[1],), reason)
 
     def __delitem__(self, key: TopicPartition) -> None:

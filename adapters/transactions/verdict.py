@@ -12,6 +12,8 @@ from dataclasses import field
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.frozen import frozen
 lazy from ktui.adapters.client.requests.describe_producers import ActiveProducer
 
@@ -21,7 +23,7 @@ if TYPE_CHECKING:
 ONGOING: Final = "Ongoing"
 COMPLETING_STATES: Final = frozenset({"PrepareCommit", "PrepareAbort", "PrepareEpochFence"})
 _ENDED: Final = frozenset({"Empty", "CompleteCommit", "CompleteAbort"})
-NOT_QUERIED: Final = "the transaction coordinators were not queried"
+NOT_QUERIED: Final = FailureReason("the transaction coordinators were not queried")
 
 
 class TransactionStatus(StrEnum):
@@ -48,9 +50,11 @@ class TransactionVerdict:
     status: TransactionStatus
     reason: str | None = None
     """The reason why the status is unknown."""
+    failure_kind: FailureKind | None = None
+    """The kind of the error that `reason` quotes, if any."""
 
 
-NO_VERDICT: Final = TransactionVerdict(TransactionStatus.UNKNOWN, NOT_QUERIED)
+NO_VERDICT: Final = TransactionVerdict(TransactionStatus.UNKNOWN, NOT_QUERIED.text)
 
 
 @frozen
@@ -59,11 +63,11 @@ class CoordinatorReport:
 
     transactions: Mapping[int, Transaction] = field(default_factory=dict)
     """The transactions by producer ID."""
-    incomplete_reason: str | None = NOT_QUERIED
+    incomplete_reason: FailureReason | None = NOT_QUERIED
     """The reason why the report may be incomplete, or None if every leader of `__transaction_state` responded
     without an error.
     """
-    hidden_reason: str | None = NOT_QUERIED
+    hidden_reason: FailureReason | None = NOT_QUERIED
     """The reason why ListTransactions may have omitted an ID, or None if it omitted none.
 
     It silently omits IDs without the permission or during a failover.
@@ -82,10 +86,10 @@ def judge_transaction(
     if transaction is not None and partition in transaction.partitions:
         return listed_verdict(transaction)
     if view.incomplete_reason is not None:
-        return unknown_verdict(view.incomplete_reason)
+        return unknown_verdict(view.incomplete_reason.text, view.incomplete_reason.kind)
     if transaction is None:
         if view.hidden_reason is not None:
-            return unknown_verdict(view.hidden_reason)
+            return unknown_verdict(view.hidden_reason.text, view.hidden_reason.kind)
     elif transaction.state not in {ONGOING, *COMPLETING_STATES, *_ENDED}:
         return unknown_verdict(
             f"the transaction coordinator reports the unexpected state {transaction.state}"
@@ -112,5 +116,5 @@ def listed_verdict(transaction: Transaction) -> TransactionVerdict:
     )
 
 
-def unknown_verdict(reason: str) -> TransactionVerdict:
-    return TransactionVerdict(TransactionStatus.UNKNOWN, reason)
+def unknown_verdict(reason: str, kind: FailureKind | None = None) -> TransactionVerdict:
+    return TransactionVerdict(TransactionStatus.UNKNOWN, reason, kind)

@@ -6,6 +6,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.decoded_text import DecodedText
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.common.formats import counted
 from ktui.adapters.records.key_stats.model import MIN_COVERAGE, KeyShare, KeyStats, Percentiles, SkewCause
 from ktui.tui.text.formats import age, first_few, number, size, size_with_unit
@@ -62,16 +63,18 @@ def no_keys_message(stats: KeyStats) -> str:
 
 def unread_failures(stats: KeyStats, since: float) -> list[ReadFailure]:
     """Return one read failure for each reason why partitions could not be read."""
-    by_reason: defaultdict[str, list[str]] = defaultdict(list)
+    by_reason: defaultdict[FailureReason, list[str]] = defaultdict(list)
     for partition, reason in stats.unread.items():
         # Some reasons name their partition, which would give each of thousands a line of its own.
-        by_reason[reason.replace(f"{stats.topic}-{partition} has ", "")].append(str(partition))
+        text = reason.text.replace(f"{stats.topic}-{partition} has ", "")
+        by_reason[FailureReason(text, reason.kind)].append(str(partition))
     return [
         ReadFailure(
             "records",
             f"{'partition' if len(indexes) == 1 else 'partitions'} {first_few(indexes, _MAX_LISTED_PARTITIONS)}",
-            reason,
+            reason.text,
             since,
+            kind=reason.kind,
         )
         for reason, indexes in by_reason.items()
     ]

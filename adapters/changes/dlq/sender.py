@@ -128,7 +128,7 @@ class TrialWatch:
             raise _inconclusive_trial_error(
                 f"{format_partitions(partitions).lower()} of {self._log.name} "
                 "could not be read when the trial started: "
-                f"{self._unwatched[partitions[0]]}"
+                f"{self._unwatched[partitions[0]].text}"
             )
         if self._log.damage:
             raise _inconclusive_trial_error(" ".join(self._log.error_messages()))

@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import working_timeout_at
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.client.reader import PartitionReader, ReadableRange
-from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.groups.history.batch_index import BatchIndex
@@ -76,9 +76,12 @@ async def read_log_with(
         await reader.run(_now_ms() - window_ms)
         return await reader.result(topics)
     except AdapterError as error:
-        is_denied = isinstance(error, AuthorizationError)
         return GroupLog(
-            group, read_at=_now_ms(), reason=str(error), is_denied=is_denied, has_failed=error.is_retriable
+            group,
+            read_at=_now_ms(),
+            reason=str(error),
+            failure_kind=error.kind,
+            has_failed=error.is_retriable,
         )
 
 

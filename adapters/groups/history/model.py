@@ -5,6 +5,7 @@ from dataclasses import field
 from typing import NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.model import GroupType, Member
 from ktui.frozen import frozen
@@ -43,7 +44,12 @@ class GroupLog:
     """The group's partition of `__consumer_offsets`."""
     read_bytes: int = 0
     """The total number of bytes fetched."""
-    is_denied: bool = False
-    """Whether this principal may not read the log."""
+    failure_kind: FailureKind | None = None
+    """The kind of the error that prevented reading the log, if any."""
     has_failed: bool = False
     """Whether `reason` is a timeout, damage or another fault, as opposed to a size limit or a missing permission."""
+
+    @property
+    def is_denied(self) -> bool:
+        """Return whether this principal may not read the log."""
+        return self.failure_kind is FailureKind.DENIED

@@ -8,6 +8,7 @@ from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.groups.activity.skips import Jump
 from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Committed, Member
 from ktui.adapters.groups.stall_policy import diagnosis_timeout_s, stall_start
@@ -243,10 +244,8 @@ class GroupFacts:
     broker_issues: tuple[BrokerIssue, ...] = ()
     is_awaited: bool = False
     """Whether a broker just failed to respond and may only be busy, or the coordinator has just changed."""
-    unknown: Mapping[str, str] = field(default_factory=dict)
+    unknown: Mapping[str, FailureReason] = field(default_factory=dict)
     """The data that could not be read, with the reason for each item."""
-    unsupported: frozenset[str] = frozenset()
-    """The items of `unknown` that the server does not offer."""
     is_partial: bool = False
     """Whether the group has, or may have, offsets on topics that this principal may not describe."""
     is_share_group: bool = False

@@ -18,6 +18,7 @@ from ktui.adapters.cluster.partitions import Column, column, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
@@ -76,7 +77,7 @@ class GroupInspection:
         """The time from which all commits are known."""
         self._parts: dict[TopicPartition, GroupPartitionHistory] = {}
         self._members = MemberHistory()
-        self._unknown: dict[str, str] = {}
+        self._unknown: dict[str, FailureReason] = {}
         self._unresponsive_since: dict[tuple[int | None, bool], float] = {}
         """The time when each broker stopped responding, keyed by its ID and whether it was queried as the
         coordinator.
@@ -129,7 +130,6 @@ class GroupInspection:
             broker_issues=tuple(state.issues),
             is_awaited=state.is_awaited,
             unknown={**self._unknown, **unknown},
-            unsupported=frozenset(self._inspector.unsupported.intersection(unknown)),
             is_partial=report.is_partial,
             is_share_group=group.type is GroupType.SHARE,
             missing_sources=_missing_sources(state.snapshot, description),
@@ -177,7 +177,9 @@ class GroupInspection:
         """
         past = await read_group_log(self._pool, self.group, limits=_HISTORY_LIMITS)
         if past.whole_from is None:
-            self._unknown[_HISTORY] = past.reason or "no history could be read"
+            self._unknown[_HISTORY] = FailureReason(
+                past.reason or "no history could be read", past.failure_kind
+            )
             return
         self._unknown.pop(_HISTORY, None)
         self._commits_from = past.whole_from / 1000
@@ -227,7 +229,9 @@ class GroupInspection:
         for what in (_MEMBERS, _OFFSETS):
             self._unknown.pop(what, None)
         if report.reason is not None:
-            self._unknown[_OFFSETS if report.is_partial else _MEMBERS] = report.reason
+            self._unknown[_OFFSETS if report.is_partial else _MEMBERS] = FailureReason(
+                report.reason, report.failure_kind
+            )
         keys = set(report.offsets or ())
         if report.seen is not None:
             self._members.take(state.now, report.seen)
@@ -338,7 +342,7 @@ class GroupInspection:
             self._unknown.pop(f"offsets from broker {broker}", None)
             return result
         except (NotSupportedError, RequestError) as error:
-            self._unknown[f"offsets from broker {broker}"] = str(error)
+            self._unknown[f"offsets from broker {broker}"] = FailureReason.from_error(error)
             return None
         except AdapterError as error:
             if self._may_be_busy(state, broker, is_coordinator=parts is None):

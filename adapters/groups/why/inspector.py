@@ -20,7 +20,8 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, FailureKind, RequestError
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.why.facts import OpenTransaction, PartitionFacts
 from ktui.adapters.groups.why.unread_records import NextRecordResult, read_next, read_next_since
@@ -77,10 +78,8 @@ class PartitionInspector:
         self._retention_read_at = -_RETENTION_TTL_S
         self._retention_topics: set[str] = set()
         """The topics whose retention was last requested."""
-        self._retention_errors: dict[str, str] = {}
+        self._retention_errors: dict[str, FailureReason] = {}
         """The reasons why the retention of some topics is unknown."""
-        self.unsupported: set[str] = set()
-        """The unknown items that the server does not offer."""
         self._sizes: dict[TopicPartition, tuple[float, int | None]] = {}
         self._started_at: float | None = None
         self._never_committed: set[str] = set()
@@ -89,7 +88,7 @@ class PartitionInspector:
 
     async def inspect(
         self, snapshot: ClusterSnapshot, parts: Sequence[PartitionFacts], held_from: float | None
-    ) -> tuple[list[PartitionFacts], Mapping[str, str]]:
+    ) -> tuple[list[PartitionFacts], Mapping[str, FailureReason]]:
         """Return the partitions with details added to the most lagging ones, and the reasons for any failed reads.
 
         `held_from` is the time since which the assignments have been unchanged.
@@ -97,10 +96,10 @@ class PartitionInspector:
         self._prune_caches({part.key for part in parts})
         lagging = await run_steps(_lagging_partitions(parts))
         chosen = lagging[:MAX_INSPECTED_PARTITIONS]
-        unknown: dict[str, str] = {}
+        unknown: dict[str, FailureReason] = {}
         skipped = sum(part.lag > 0 for part in lagging[MAX_INSPECTED_PARTITIONS:])
         if skipped:
-            unknown["records"] = (
+            unknown["records"] = FailureReason(
                 f"{skipped} more lagging {'partition was' if skipped == 1 else 'partitions were'} not inspected"
             )
         self._started_at = None if held_from is None else held_from + _POSITION_LOOKUP_S
@@ -112,14 +111,6 @@ class PartitionInspector:
         by_key = {part.key: part for part in found}
         return [by_key.get(part.key, part) for part in parts], unknown
 
-    def _note_failure(self, unknown: dict[str, str], item: str, error: AdapterError) -> None:
-        """Record why an item is unknown."""
-        unknown[item] = str(error)
-        if error.kind is FailureKind.UNSUPPORTED:
-            self.unsupported.add(item)
-        else:
-            self.unsupported.discard(item)
-
     def _prune_caches(self, keys: set[TopicPartition]) -> None:
         """Drop the cached data of all partitions except `keys`, since topics come and go during monitoring."""
         caches: tuple[dict[TopicPartition, Any], ...] = (
@@ -130,7 +121,7 @@ class PartitionInspector:
                 del cache[key]
 
     async def _inspect_partition(
-        self, snapshot: ClusterSnapshot, part: PartitionFacts, unknown: dict[str, str]
+        self, snapshot: ClusterSnapshot, part: PartitionFacts, unknown: dict[str, FailureReason]
     ) -> PartitionFacts:
         """Add the next record, retention and blocking transaction to a partition's facts. Errors go to `unknown`."""
         retention_s = self._retention.get(part.topic, RetentionLimits()).for_s
@@ -148,11 +139,11 @@ class PartitionInspector:
         try:
             found = await self._next_record(topic, part)
         except AdapterError as error:
-            self._note_failure(unknown, f"records of {part.topic}", error)
+            unknown[f"records of {part.topic}"] = FailureReason.from_error(error)
             return part
         part = replace(part, unread=found.record, busy_key=found.busy_key, retention_s=retention_s)
         if found.unknown is not None:
-            unknown[f"records of {part.topic}"] = found.unknown
+            unknown[f"records of {part.topic}"] = FailureReason(found.unknown)
             return part
         if part.committed is None and found.record is not None:
             return await self._with_assumed_start(topic, part, unknown)
@@ -170,11 +161,11 @@ class PartitionInspector:
                 transaction = transaction._replace(since=min(transaction.since or first_seen, first_seen))
             return replace(part, transaction=transaction, held_s=held_s)
         except AdapterError as error:
-            self._note_failure(unknown, f"open transaction on {part.topic}-{part.index}", error)
+            unknown[f"open transaction on {part.topic}-{part.index}"] = FailureReason.from_error(error)
             return part
 
     async def _with_assumed_start(
-        self, topic: Topic, part: PartitionFacts, unknown: dict[str, str]
+        self, topic: Topic, part: PartitionFacts, unknown: dict[str, FailureReason]
     ) -> PartitionFacts:
         """Add the first record that a member without commits must receive, whatever `auto.offset.reset` says.
 
@@ -196,7 +187,7 @@ class PartitionInspector:
                     await read_next_since(self._reader(topic, read_committed=True), part.index, since),
                 )
             except AdapterError as error:
-                self._note_failure(unknown, f"records of {part.topic}", error)
+                unknown[f"records of {part.topic}"] = FailureReason.from_error(error)
                 return without_record
         record = known[1].record
         if record is None:
@@ -241,7 +232,7 @@ class PartitionInspector:
         return self._transactions[part.key]
 
     async def _read_retention(
-        self, snapshot: ClusterSnapshot, topics: set[str], unknown: dict[str, str]
+        self, snapshot: ClusterSnapshot, topics: set[str], unknown: dict[str, FailureReason]
     ) -> None:
         """Refresh the topics' cached retention settings if due, and add any errors to `unknown`.
 
@@ -262,20 +253,20 @@ class PartitionInspector:
             try:
                 response = await fetch_retention_limits(link, sorted(topics))
             except AdapterError as error:
-                self._note_failure(self._retention_errors, "retention", error)
+                self._retention_errors["retention"] = FailureReason.from_error(error)
             else:
                 self._retention = {
                     topic: found for topic, found in response.items() if isinstance(found, RetentionLimits)
                 }
                 self._retention_errors = {
-                    f"retention of {topic}": str(found)
+                    f"retention of {topic}": FailureReason.from_error(found)
                     for topic, found in response.items()
                     if isinstance(found, RequestError)
                 }
         unknown |= self._retention_errors
 
     async def _with_fullness(
-        self, leader: int, part: PartitionFacts, unknown: dict[str, str]
+        self, leader: int, part: PartitionFacts, unknown: dict[str, FailureReason]
     ) -> PartitionFacts:
         """Add how close the partition is to its size limit, if the group's position is among the oldest records."""
         max_bytes = self._retention.get(part.topic, RetentionLimits()).most_bytes
@@ -287,7 +278,7 @@ class PartitionInspector:
             try:
                 size = await fetch_replica_size(link, *part.key)
             except AdapterError as error:
-                self._note_failure(unknown, f"size of {part.topic}-{part.index}", error)
+                unknown[f"size of {part.topic}-{part.index}"] = FailureReason.from_error(error)
             self._sizes[part.key] = time.monotonic(), size
         return part if size is None else replace(part, fullness=size / max_bytes)
 

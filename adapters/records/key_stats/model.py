@@ -5,6 +5,7 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final, NamedTuple
 
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
@@ -98,7 +99,7 @@ class KeyStats:
 
     It leaves out the partitions that were not read, and the offsets that open transactions hold back.
     """
-    unread: Mapping[int, str] = field(default_factory=dict)
+    unread: Mapping[int, FailureReason] = field(default_factory=dict)
     """The reason for each partition that could not be read, or only in part."""
     failed: tuple[int, ...] = ()
     """The unread partitions that failed or timed out, as opposed to those that the sample leaves out by design."""

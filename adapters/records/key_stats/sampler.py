@@ -23,6 +23,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     ProtocolError,
 )
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.records.key_stats.metered_reader import (
     MAX_FETCH_BYTES,
     MIN_FETCH_BYTES,
@@ -184,12 +185,12 @@ class _Sample:
             else f"the sample reached its {self._stopped_by} limit first"
         )
         held_back = filter(window.is_held_back, window.written)
-        unread = (
-            dict.fromkeys(planned - self.tally.partitions.keys(), not_started)
-            | dict.fromkeys(held_back, "an open transaction holds back the records")
-            | {index: str(error) for index, error in {**window.errors, **self.errors}.items()}
-        )
         errors = {**window.errors, **self.errors}
+        unread = (
+            dict.fromkeys(planned - self.tally.partitions.keys(), FailureReason(not_started))
+            | dict.fromkeys(held_back, FailureReason("an open transaction holds back the records"))
+            | {index: FailureReason.from_error(error) for index, error in errors.items()}
+        )
         failed = {index for index, error in errors.items() if not isinstance(error, OffsetOutOfRangeError)}
         if self._stopped_by is SampleLimit.TIME:
             failed |= planned - self.tally.partitions.keys()

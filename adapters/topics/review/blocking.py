@@ -115,4 +115,4 @@ class BlockingTransactions:
 
     def _record_errors(self, scan: OffsetScan) -> None:
         for (name, _), reason in scan.unread.items():
-            self._topics[name].error = self._topics[name].error or reason
+            self._topics[name].error = self._topics[name].error or reason.text

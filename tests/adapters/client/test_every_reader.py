@@ -115,7 +115,7 @@ def reader(function: Reader) -> Reader:
 async def dead_letter_causes(wanted: Wanted) -> str | None:
     causes = await CauseCounter(TOPIC, ()).step(wanted.admin, Path("/nonexistent"), "fake")
     is_counted = any(cause.first_ms == NOW_MS + wanted.offset for cause in causes.causes)
-    return FOUND if is_counted else " ".join(causes.faults) or None
+    return FOUND if is_counted else " ".join(fault.text for fault in causes.faults) or None
 
 
 @reader
@@ -144,9 +144,8 @@ async def group_why(wanted: Wanted) -> str | None:
         TOPIC, 0, committed=log.log_start, start=0, end=log.high_watermark, stable=log.last_stable
     )
     (part,), unknown = await inspector.inspect(wanted.snapshot, [facts], None)
-    return (
-        FOUND if part.unread and part.unread.key == KEY else " ".join(map(" ".join, unknown.items())) or None
-    )
+    reasons = " ".join(f"{item} {reason.text}" for item, reason in unknown.items())
+    return FOUND if part.unread and part.unread.key == KEY else reasons or None
 
 
 @reader
@@ -191,9 +190,8 @@ async def newest(wanted: Wanted) -> str | None:
 @reader
 async def key_stats(wanted: Wanted) -> str | None:
     stats = await sample_keys(wanted.cluster.pool, wanted.cluster.topic(TOPIC))
-    return (
-        FOUND if any(key.record.key == KEY for key in stats.keys) else " ".join(stats.unread.values()) or None
-    )
+    reasons = " ".join(reason.text for reason in stats.unread.values())
+    return FOUND if any(key.record.key == KEY for key in stats.keys) else reasons or None
 
 
 @reader

@@ -7,6 +7,7 @@ import pytest
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.dlq import causes as module
 from ktui.adapters.dlq.causes import CauseCounter, CauseReport, detect_dead_letter_writer
 from tests.adapters.changes.scenarios import DLQ, add_dead_letter, with_dead_letters
@@ -72,7 +73,9 @@ async def test_dead_letter_count_is_incomplete_if_a_partition_has_no_leader(
     cluster.put(DLQ, ((1,), (2,)), leaderless=(1,))
     found = await step(CauseCounter(DLQ, ()), cluster)
     assert (found.records, found.partitions, found.is_complete) == (5, 1, False)
-    assert found.faults == (f"Partition 1 of {DLQ} could not be read to the end: {DLQ}-1 has no leader.",)
+    assert [fault.text for fault in found.faults] == [
+        f"Partition 1 of {DLQ} could not be read to the end: {DLQ}-1 has no leader."
+    ]
 
 
 async def test_open_transaction_makes_the_dead_letter_count_incomplete_until_it_ends(
@@ -83,7 +86,7 @@ async def test_open_transaction_makes_the_dead_letter_count_incomplete_until_it_
     log.open[PRODUCER_ID] = 0
     found = await step(counter, cluster)
     assert (found.records, found.is_complete) == (0, False)
-    assert "an open transaction holds back 5 offsets" in found.faults[0]
+    assert "an open transaction holds back 5 offsets" in found.faults[0].text
     log.end_transaction(commit=True)
     found = await step(counter, cluster)
     assert (found.records, found.is_complete) == (5, True)
@@ -113,7 +116,7 @@ async def test_dead_letter_count_still_reports_a_corrupt_batch_after_a_refresh(
     for _ in range(2):
         found = await step(counter, cluster)
         assert (found.records, found.is_complete) == (4, False)
-        assert "offset 1 is corrupt" in found.faults[0]
+        assert "offset 1 is corrupt" in found.faults[0].text
 
 
 async def test_dead_letter_count_warns_when_it_reaches_its_limit_on_records_or_causes(
@@ -124,8 +127,8 @@ async def test_dead_letter_count_warns_when_it_reaches_its_limit_on_records_or_c
     for number in (5, 6):
         add_dead_letter(cluster, number, "other")
     assert (await step(CauseCounter(DLQ, ()), cluster)).faults == (
-        "Only the oldest 6 records were counted.",
-        "The list is limited to 1 causes. Records with other causes: 1.",
+        FailureReason("Only the oldest 6 records were counted."),
+        FailureReason("The list is limited to 1 causes. Records with other causes: 1."),
     )
 
 

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.cluster.partitions import Partition
@@ -16,8 +17,10 @@ from ktui.adapters.common.errors import AuthorizationError, NoResponseError, Not
 from ktui.adapters.polling.topic_producers import fetch_topic_producers
 from ktui.adapters.polling.transaction_markers import has_recent_markers
 from ktui.adapters.transactions.verdict import TransactionStatus
+from tests.adapters.changes.scenarios import with_transactions
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response
 from tests.adapters.client.fake_cluster import KnownBrokers
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.stubs import StubLink
 from tests.support.clusters.tables import build_table
 
@@ -124,3 +127,10 @@ async def test_only_a_recent_transactional_producer_means_markers(
     state = {**producer_state(7, int(time.time() - age_s) * 1000), "coordinator_epoch": coordinator_epoch}
     pool = Pool({1: leader({0: [], 2: []}), 2: leader({1: [state]})})
     assert await has_recent_markers(pool, TOPIC) is expected
+
+
+async def test_transaction_status_is_unsupported_if_the_server_cannot_list_acls() -> None:
+    cluster = with_transactions(SimulatedCluster())
+    cluster.disable(ApiKey.DESCRIBE_ACLS)
+    result = await fetch_topic_producers(cluster.pool, cluster.topic("orders"), cluster.brokers, timeout_s=1)
+    assert [(fault.what, fault.is_unsupported) for fault in result.faults] == [("transaction status", True)]

@@ -11,7 +11,7 @@ import pytest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.requests.describe_producers import ActiveProducer
-from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.errors import FailureKind, NoResponseError
 from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.adapters.client.connections.scripted_link import Sent, response
@@ -30,6 +30,7 @@ NOT_LEADER = 6
 TOPIC_DENIED = 29
 NOT_COORDINATOR = 16
 ID_DENIED = 53
+UNSUPPORTED_VERSION = 35
 TRANSACTIONAL_ID = 5
 PREFIXED = 4
 
@@ -182,3 +183,21 @@ async def test_transaction_status_is_unknown_if_a_coordinator_is_unavailable_or_
     assert found is not None
     assert found.status is TransactionStatus.UNKNOWN
     assert reason in (found.reason or "")
+
+
+@pytest.mark.parametrize(
+    ("brokers", "kind"),
+    [
+        ((Broker(lacks=ApiKey.DESCRIBE_ACLS), Broker()), FailureKind.UNSUPPORTED),
+        ((Broker(), Broker(list_error=UNSUPPORTED_VERSION)), FailureKind.UNSUPPORTED),
+        ((Broker(hidden_topic="__transaction_state"),), FailureKind.DENIED),
+        ((Broker(), Broker(allowed_prefixes=("payments-",))), FailureKind.DENIED),
+        ((Broker(), Broker(is_silent=True)), FailureKind.OTHER),
+    ],
+)
+async def test_unknown_verdict_has_the_kind_of_the_error(
+    brokers: Sequence[Broker], kind: FailureKind
+) -> None:
+    found = await verdict(*deepcopy(brokers))
+    assert found is not None
+    assert found.failure_kind is kind

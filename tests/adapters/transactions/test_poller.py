@@ -13,6 +13,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.coordinator_partition import coordinator_partition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, GroupType
 from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.snapshot import GroupsSnapshot
@@ -263,3 +264,20 @@ async def test_hanging_transaction_and_the_group_it_blocks_count_as_separate_pro
     monkeypatch.setattr(GroupProblems, "detect", lambda *_: [blocked])
     problems = ProblemDetector().check(scanner.snapshot, known, transactions=scan, now=time.time())
     assert {p.key for p in problems.counted_problems} >= {blocked.key, "hanging-transaction:orders:0"}
+
+
+@pytest.mark.parametrize("only_suspects", [True, False])
+@pytest.mark.parametrize(
+    ("code", "kind"),
+    [
+        (ErrorCode.TOPIC_AUTHORIZATION_FAILED, FailureKind.DENIED),
+        (ErrorCode.UNSUPPORTED_VERSION, FailureKind.UNSUPPORTED),
+    ],
+)
+async def test_failure_of_a_transaction_scan_has_the_kind_of_the_error(
+    code: ErrorCode, kind: FailureKind, only_suspects: bool
+) -> None:
+    scanner = Scanner()
+    scanner.cluster.reject(ApiKey.LIST_OFFSETS, code)
+    scan = await scanner.poller.scan(only_suspects=only_suspects)
+    assert {fault.kind for fault in scan.faults} == {kind}

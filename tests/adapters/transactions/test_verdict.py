@@ -6,6 +6,7 @@ import pytest
 
 from ktui.adapters.client.requests.describe_producers import ActiveProducer
 from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.transactions.verdict import CoordinatorReport, TransactionStatus, judge_transaction
 
 HERE = ("orders", 0)
@@ -23,7 +24,10 @@ def view(state: str, *partitions: tuple[str, int], epoch: int = 2) -> Coordinato
     ("coordinators", "status"),
     [
         (view("Ongoing", HERE), "live"),
-        (replace(view("Ongoing", HERE), incomplete_reason="another coordinator is down"), "live"),
+        (
+            replace(view("Ongoing", HERE), incomplete_reason=FailureReason("another coordinator is down")),
+            "live",
+        ),
         (view("PrepareCommit", HERE), "completing"),
         (view("PrepareAbort", HERE), "completing"),
         (view("PrepareEpochFence", HERE), "completing"),
@@ -34,9 +38,9 @@ def view(state: str, *partitions: tuple[str, int], epoch: int = 2) -> Coordinato
         (view("CompleteCommit", HERE), "unknown"),
         (view("SomeFutureState"), "unknown"),
         (view("Empty", epoch=1), "unknown"),
-        (replace(view("Empty"), incomplete_reason="a coordinator is down"), "unknown"),
-        (replace(NO_SUCH_PRODUCER, incomplete_reason="a coordinator is down"), "unknown"),
-        (replace(NO_SUCH_PRODUCER, hidden_reason="ACLs hide some IDs"), "unknown"),
+        (replace(view("Empty"), incomplete_reason=FailureReason("a coordinator is down")), "unknown"),
+        (replace(NO_SUCH_PRODUCER, incomplete_reason=FailureReason("a coordinator is down")), "unknown"),
+        (replace(NO_SUCH_PRODUCER, hidden_reason=FailureReason("ACLs hide some IDs")), "unknown"),
         (CoordinatorReport(), "unknown"),
     ],
 )

@@ -42,7 +42,7 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool, as
     read = {"partitions": causes.partitions, "records": causes.records, "complete": causes.is_complete}
     report = Report(
         rows=causes.causes,
-        gaps=causes.faults,
+        gaps=[fault.text for fault in causes.faults],
         document=_cause_document,
         envelope=lambda: {"causes": ROWS, "read": read},
         columns=_COLUMNS,

@@ -87,7 +87,7 @@ def diagnosis_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
             }
             for finding in found
         ],
-        "unknown": [*(f"{subject}: {reason}" for subject, reason in facts.unknown.items()), *doubts],
+        "unknown": [*(f"{subject}: {reason.text}" for subject, reason in facts.unknown.items()), *doubts],
     }
 
 
@@ -112,7 +112,7 @@ def diagnosis_lines(facts: GroupFacts, found: Sequence[Finding], width: int | No
         for caveat in caveats_of(facts, has_findings=True):
             yield from _wrap_and_indent(caveat, 2, width)
     for subject, reason in facts.unknown.items():
-        yield f"  unknown: {safe(subject)}: {safe(reason)}"
+        yield f"  unknown: {safe(subject)}: {safe(reason.text)}"
 
 
 def _wrap_and_indent(text: str, indent: int, width: int | None) -> Iterator[str]:

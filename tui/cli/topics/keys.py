@@ -141,7 +141,9 @@ def keys_document(stats: KeyStats, keys: Sequence[ListedKey]) -> Json:
         "partitions_read": stats.partitions_read,
         "partitions_skipped": stats.skipped_partitions,
         "coverage": stats.coverage,
-        "unread": [{"partition": partition, "reason": reason} for partition, reason in stats.unread.items()],
+        "unread": [
+            {"partition": partition, "reason": reason.text} for partition, reason in stats.unread.items()
+        ],
         "stopped_by": stats.stopped_by,
     }
 

@@ -275,7 +275,10 @@ class DeadLettersView(DetailedTableView):
         """Return the cluster's read failures, plus failures to read the dead-letter topic."""
         where = f"topic {self._topic}"
         reasons = () if self._loaded_causes is None else self._loaded_causes.faults
-        scan_failures = (ReadFailure("dead letters", where, reason, self.state.now()) for reason in reasons)
+        scan_failures = (
+            ReadFailure("dead letters", where, reason.text, self.state.now(), kind=reason.kind)
+            for reason in reasons
+        )
         return (*super().faults(), *scan_failures, *self._cause_reader.faults("dead letters", where))
 
     # Commands

@@ -8,8 +8,9 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.connections.gate.activity import automatic
-from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.common.errors import FailureKind, RequestError
+from ktui.adapters.groups.history import log_reader
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.model import Committed
@@ -141,3 +142,25 @@ async def test_the_lag_of_a_share_group_is_the_one_that_its_coordinator_reports(
     monkeypatch.setattr(inspection, "read_groups", read_groups)
     (part,) = (await poll_group(Coordinator(["g"]))).partitions
     assert (part.lag, part.unread is None) == (lag, not lag)
+
+
+@pytest.mark.parametrize(
+    ("code", "kind"),
+    [
+        (ErrorCode.GROUP_AUTHORIZATION_FAILED, FailureKind.DENIED),
+        (ErrorCode.UNSUPPORTED_VERSION, FailureKind.UNSUPPORTED),
+    ],
+)
+async def test_unread_offsets_and_history_have_the_kind_of_the_error(
+    code: ErrorCode, kind: FailureKind, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    class Rejecting(Coordinator):
+        def _offsets(self, name: str) -> Mapping[str, Any]:
+            return {"group_id": name, "error_code": code}
+
+    async def reject(*_: object) -> None:
+        raise error_for_code(code)
+
+    monkeypatch.setattr(log_reader, "_locate_group_log", reject)
+    facts = await poll_group(Rejecting(["g"]))
+    assert [reason.kind for reason in facts.unknown.values()] == [kind, kind]

@@ -8,10 +8,12 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.common.errors import FailureKind, NoResponseError, RequestError
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.groups.why import inspector as module
 from ktui.adapters.groups.why.facts import OpenTransaction, PartitionFacts, UnreadRecord
 from ktui.adapters.groups.why.inspector import PartitionInspector, RetentionLimits
@@ -63,7 +65,10 @@ async def test_retention_configs_are_requested_again_later_after_a_timeout(
     closer, there = PartitionInspector(Pool(), timeout_s=5), snapshot()  # type: ignore[arg-type]
     for _ in range(2):
         (part,), unknown = await closer.inspect(there, [PART], None)
-        assert (part.retention_s, unknown) == (None, {"retention": "no response within 5 s"})
+        assert (part.retention_s, unknown) == (
+            None,
+            {"retention": FailureReason("no response within 5 s", FailureKind.OTHER)},
+        )
     for passed_s, retention_s in (
         (module.REFRESH_INTERVAL_S, 60.0),
         (module.REFRESH_INTERVAL_S, 60.0),
@@ -134,3 +139,16 @@ async def test_unread_record_behind_many_aborted_transactions_still_counts_as_la
         assert (part.unread is None) == (f"records of {TOPIC}" in unknown) == (aborted == 20)
         fetches.add(len(cluster.fetches))
     assert len(fetches) == 1
+
+
+async def test_unknown_retention_of_one_topic_has_the_kind_of_the_error(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def deny(_: object, topics: Sequence[str]) -> Mapping[str, RequestError]:
+        return dict.fromkeys(topics, error_for_code(ErrorCode.TOPIC_AUTHORIZATION_FAILED))
+
+    stub_retention(monkeypatch)
+    monkeypatch.setattr(module, "fetch_retention_limits", deny)
+    snapshot = snapshot_of({1: Address("127.0.0.1", 1)})
+    _, unknown = await PartitionInspector(Pool(), timeout_s=5).inspect(snapshot, [PART], None)
+    assert unknown[f"retention of {TOPIC}"].kind is FailureKind.DENIED

@@ -14,8 +14,11 @@ import pytest
 from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.common.errors import AuthorizationError, FailureKind, NoResponseError, NotSupportedError
+from ktui.adapters.common.failure_reason import FailureReason
+from ktui.adapters.records.key_stats.metered_reader import MeteredReader
 from ktui.adapters.records.key_stats.model import KeyStats, Percentiles, SampleLimit, SampleLimits, SkewCause
+from ktui.adapters.records.key_stats.sample_ranges import SampleRange
 from ktui.adapters.records.key_stats.sampler import sample_keys
 from tests.support.clusters.simulated.partition import NOW_MS, SimulatedPartition
 from tests.support.clusters.simulated.presets import TwoBrokerCluster
@@ -313,7 +316,7 @@ def test_key_sampling_of_huge_records_stops_at_the_byte_limit(
         fill(log, numbered(3), bytes(100_000), per_batch=1)
     stats = sample(bytes=450_000)
     assert (stats.records_read, stats.stopped_by) == (5, SampleLimit.BYTES)
-    assert stats.unread == dict.fromkeys((5, 6, 7), "the sample reached its size limit first")
+    assert stats.unread == dict.fromkeys((5, 6, 7), FailureReason("the sample reached its size limit first"))
     assert stats.failed == ()
 
 
@@ -372,7 +375,7 @@ def test_key_sampling_reads_the_other_partitions_if_one_leader_is_down(
     setattr(cluster, fault, {1})
     stats = sample()
     assert (list(stats.unread), stats.partitions_read) == ([0, 1], 2)
-    assert "broker 1" in stats.unread[0]
+    assert "broker 1" in stats.unread[0].text
     assert stats.failed == (0, 1)
     unknown = (stats.skew is None, stats.cause is None, stats.coverage is None)
     assert unknown == (fault == "unreachable",) * 3
@@ -396,3 +399,18 @@ def test_key_salting_is_not_advised_for_a_compacted_topic(
     produce(cluster, mixed(2_400, 0.6))
     stats = sample(policy=policy)
     assert (stats.cause, "salt" in str(stats.advice)) == (SkewCause.HOT_KEY, policy == "delete")
+
+
+def test_partition_that_cannot_be_sampled_has_the_kind_of_the_error(
+    cluster: TwoBrokerCluster, sample: Sample, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    produce(cluster, mixed(1_200, 0), 4)
+    begin = MeteredReader.begin
+
+    def begin_unless_first(reader: MeteredReader, span: SampleRange, budget: int) -> None:
+        if span.partition == 0:
+            raise NotSupportedError("no Fetch")
+        begin(reader, span, budget)
+
+    monkeypatch.setattr(MeteredReader, "begin", begin_unless_first)
+    assert sample().unread == {0: FailureReason("no Fetch", FailureKind.UNSUPPORTED)}

@@ -8,13 +8,14 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.groups.why.facts import GroupFacts
 from ktui.tui.cli.groups import why
 from tests.adapters.groups.why.fact_builders import NOW, group, part, unread
 
 STUCK = group(
     part(1, end=50, committed=7, unread=unread(7, 60, b"\xff"), seen_from=NOW - 60),
-    unknown={"the past": "needs Read on topic __consumer_offsets"},
+    unknown={"the past": FailureReason("needs Read on topic __consumer_offsets")},
 )
 
 
@@ -79,7 +80,7 @@ async def test_group_why_text_names_the_blocking_record_and_the_data_that_could_
 async def test_group_why_exits_1_with_unknown_lag_if_acls_may_hide_offsets(
     capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]
 ) -> None:
-    facts(group(is_partial=True, unknown={"offsets": "needs Describe on Topic"}))
+    facts(group(is_partial=True, unknown={"offsets": FailureReason("needs Describe on Topic")}))
     assert await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=True) == 1
     assert json.loads(capsys.readouterr().out)["unknown"] == ["offsets: needs Describe on Topic"]
     assert await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=False) == 1

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.decoded_text import RecordPart
@@ -173,3 +174,15 @@ async def test_only_dead_letters_with_the_selected_failure_causes_are_redriven(
         await ui.until(lambda: ui.app.state.changes_done == 1)
         resent = [sent.key for sent in kafka.read("orders")[4:]]
         assert resent == [b"b.Timeout", b"c.Invalid"]
+
+
+async def test_dead_letter_screen_shows_an_unsupported_read_as_a_note(
+    kafka: SimulatedCluster, tmp_path: Path
+) -> None:
+    async with open_console(kafka, tmp_path) as ui:
+        await ui.press("3", "down")
+        await ui.until(lambda: f"{DLQ}  dead-letter topic" in ui.text)
+        kafka.disable(ApiKey.FETCH)
+        await ui.press("Q")
+        await ui.until(lambda: "This server does not report: dead letters" in ui.text)
+        assert "could not be read to the end" not in ui.text

@@ -6,7 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.groups.why.facts import BrokerIssue, GroupFacts, HotKey, OpenTransaction
@@ -285,3 +286,13 @@ async def test_page_down_scrolls_to_the_end_of_a_very_long_command(
         assert last in ui.text
         await ui.press("pageup", "pageup", "pageup")
         assert panel.scroll_y == 0
+
+
+async def test_lag_diagnosis_shows_an_unsupported_read_as_a_note(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
+    responses[0] = replace(STUCK, unknown={"history": FailureReason("no Fetch", FailureKind.UNSUPPORTED)})
+    async with console(small(), cluster=CLUSTER) as ui:
+        await open_causes(ui)
+        await ui.until(lambda: "This server does not report: history" in ui.text)
+        assert "no Fetch" not in ui.text

@@ -9,7 +9,8 @@ from typing import Any, Final
 import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, FailureKind
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.records.filters.parser import parse_filter
@@ -167,7 +168,9 @@ async def test_key_sampling_is_not_retried_automatically_if_reading_the_topic_is
 
 async def test_keys_tab_names_the_partitions_that_could_not_be_sampled(samples: Sampler) -> None:
     samples.result = replace(
-        STATS, partitions_read=4, unread={index: f"orders-{index} has no leader" for index in (1, 5)}
+        STATS,
+        partitions_read=4,
+        unread={index: FailureReason(f"orders-{index} has no leader") for index in (1, 5)},
     )
     async with keys_console() as ui:
         await show(ui, "no leader")
@@ -255,3 +258,11 @@ async def test_masked_keys_are_not_sampled_for_a_web_visitor(samples: Sampler) -
     async with keys_console(mask_rules=(MaskRule("orders", part=RecordPart.KEY),), is_for_visitor=True) as ui:
         await show(ui, "keys of orders are masked")
         assert samples.calls == 0
+
+
+async def test_keys_tab_shows_an_unsupported_read_as_a_note(samples: Sampler) -> None:
+    unread = {1: FailureReason("no Fetch", FailureKind.UNSUPPORTED)}
+    samples.result = replace(STATS, partitions_read=5, unread=unread)
+    async with keys_console() as ui:
+        await show(ui, "This server does not report: records")
+        assert "no Fetch" not in ui.text
