@@ -16,6 +16,10 @@ MIN_OBSERVED_STALL_S: Final = 75.0
 """The shortest stall that raises an alert while the usual pause is unknown. A group may commit only once a minute."""
 _UNOBSERVED_S: Final = 10.0
 """The part of a pause that alerts can miss: one poll interval at each end."""
+_RECURRENCES: Final = 3
+"""The number of logged pauses that must reach a length for the diagnosis to expect it again."""
+_MAX_SPREAD: Final = 1.5
+"""The multiple of the median pause up to which the diagnosis attributes a logged pause to a slow batch."""
 
 
 class StallPolicy(NamedTuple):
@@ -47,9 +51,11 @@ class StallPolicy(NamedTuple):
         return min(MAX_ASSUMED_PAUSE_S, self.choose_pause(pauses)) if is_known else None
 
 
-def _median(pauses: Sequence[float]) -> float:
-    """Defer the import of `statistics`, which is slow to load, until a diagnosis needs it."""
-    return median(pauses)
+def _long_recurring_pause(pauses: Sequence[float]) -> float:
+    """Return a pause that uneven batches often reach. A rare or far longer one is probably an outage or idle time."""
+    middle = median(pauses)
+    recurring = min(sorted(pauses)[-_RECURRENCES:])
+    return max(middle, min(recurring, _MAX_SPREAD * middle))
 
 
 ALERTS: Final = StallPolicy(min_timeout_s=60.0, pause_factor=2.0, default_timeout_s=300.0, choose_pause=max)
@@ -58,7 +64,7 @@ ALERTS: Final = StallPolicy(min_timeout_s=60.0, pause_factor=2.0, default_timeou
 A dead member is detected after 45 s, and its replacement needs a little longer to commit.
 """
 DIAGNOSIS: Final = StallPolicy(
-    min_timeout_s=10.0, pause_factor=3.0, default_timeout_s=30.0, choose_pause=_median
+    min_timeout_s=10.0, pause_factor=3.0, default_timeout_s=30.0, choose_pause=_long_recurring_pause
 )
 """The policy of `group why`, whose user already suspects the group. Clients commit every 5 s by default."""
 
@@ -68,10 +74,7 @@ def diagnosis_timeout_s(pause_s: float | None, eviction_s: float) -> float:
 
     Within that limit, it also waits for `eviction_s`, the time that the coordinator needs to remove a dead member.
     """
-    if pause_s is None:
-        limit_s = MIN_OBSERVED_STALL_S
-    else:
-        limit_s = ALERTS.timeout_s(min(pause_s - _UNOBSERVED_S, MAX_ASSUMED_PAUSE_S))
+    limit_s = MIN_OBSERVED_STALL_S if pause_s is None else ALERTS.timeout_s(pause_s - _UNOBSERVED_S)
     return min(limit_s, max(DIAGNOSIS.timeout_s(pause_s), eviction_s))
 
 

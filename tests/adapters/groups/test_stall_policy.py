@@ -14,7 +14,7 @@ from tests.support.seeds import chosen_seed
 
 @pytest.mark.parametrize(
     ("pause_s", "alert_s", "diagnosis_s"),
-    [(None, 300, 30), (1, 60, 10), (5, 60, 15), (30, 60, 60), (100, 200, 180), (3_600, 7_200, 600)],
+    [(None, 300, 30), (1, 60, 10), (5, 60, 15), (30, 60, 60), (100, 200, 180), (3_600, 7_200, 7_180)],
 )
 def test_timeout_follows_the_usual_pause(pause_s, alert_s, diagnosis_s) -> None:
     assert (ALERTS.timeout_s(pause_s), diagnosis_timeout_s(pause_s, 0)) == (alert_s, diagnosis_s)
@@ -35,6 +35,8 @@ def test_diagnosis_waits_for_a_session_to_expire_only_as_long_as_alerts_do(
         ([0, 100], None, 100),
         ([0, 200], 200, 200),
         ([0, 5, 10, 910], 300, 5),
+        ([0, 40, 80, 120, 160, 210, 260, 340], 80, 50),
+        ([0, 6, 12, 18, 24, 224, 424, 624], 200, 9),
         ([-900, 0, 5, 10], 5, 5),
     ],
 )

@@ -53,6 +53,14 @@ def test_produce_rate_ignores_earlier_end_offsets_after_the_topic_is_recreated()
     assert written_per_s(PartitionFacts("t", 0, ends=tuple(part.ends))) == 50
 
 
+def test_observed_commits_every_quarter_of_an_hour_do_not_count_as_stalls() -> None:
+    history = GroupPartitionHistory(0.0)
+    history.take_end(OffsetMove(0.0, 1_000))
+    for at in range(0, 3_600, 10):
+        history.take_committed(at, at // 900)
+    assert history.add_to(PartitionFacts("t", 0), 3_600).stall_timeout_s > 900
+
+
 @pytest.mark.parametrize("markers", [0, 1])
 def test_time_without_records_is_no_pause(markers: int) -> None:
     part = GroupPartitionHistory(0.0)

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import accumulate
 
 import pytest
 
@@ -141,6 +142,14 @@ def test_consumer_that_reads_in_batches_is_not_stuck(age_s: float) -> None:
     batches = commits(10, 1, until=NOW - age_s)
     facts = group(part(end=400, moves=batches, unread=unread(300, age_s)))
     assert diagnose_lag(facts) == ()
+
+
+@pytest.mark.parametrize(("age_s", "is_stuck"), [(85, False), (100, False), (150, True)])
+def test_consumer_with_uneven_batches_is_stuck_only_well_beyond_its_long_ones(age_s, is_stuck) -> None:
+    ages = accumulate([10, 90, 30, 70, 50, 20, 80, 40, 60] * 2, initial=age_s)
+    batches = [OffsetMove(NOW - age, 10_000 - 500 * number) for number, age in enumerate(ages)][::-1]
+    facts = group(part(end=20_000, moves=batches, unread=unread(10_000, 900)))
+    assert [found.cause for found in diagnose_lag(facts)] == [LagCause.STUCK_RECORD] * is_stuck
 
 
 def test_consumer_that_processes_its_partitions_one_at_a_time_is_not_stuck() -> None:
