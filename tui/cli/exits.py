@@ -23,11 +23,11 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.partial_files import remove_partial_files
 from ktui.adapters.common.running_work import take_interruptions
 from ktui.adapters.live.advice import with_advice
+from ktui.tui.cli.ending import ON_END
 from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.installation import REPLACED_MESSAGE, was_replaced
 lazy from ktui.adapters.live.metadata_notes import MetadataNotes, collecting
-lazy from ktui.tui.cli.ending import ON_END
 lazy from ktui.tui.cli.missing_names import suggestion_for
 lazy from ktui.tui.tty.crash import report_crash
 

@@ -26,7 +26,6 @@ lazy from ktui.adapters.recordings.recording import Recording
 lazy from ktui.adapters.recordings.replay_feed import ReplayFeed
 lazy from ktui.adapters.recordings.tape import Tape
 lazy from ktui.tui.application.app import KtuiApp
-lazy from ktui.tui.cli.console import exit_console
 lazy from ktui.tui.cli.status.check import health_exit_code
 lazy from ktui.tui.cli.status.problems import problem_list_lines
 lazy from ktui.tui.cli.status.text import status_lines
@@ -216,6 +215,8 @@ def _seek_to_start(
 
 def _run_replay_console(player: Player, given: dict[str, Any], *, is_demo: bool, greeting: str) -> int:
     """Run the console on the player until the user quits, then exit the process."""
+    from ktui.tui.cli.console import exit_console  # Now, in case ktui is upgraded meanwhile.
+
     config = read_config()
     times = TimeFormatter(bool(given.get("utc")) or config.uses_utc)
     range_note = _seek_to_start(player, given, times, otherwise=player.at, with_past=False)
