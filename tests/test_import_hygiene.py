@@ -222,3 +222,10 @@ def test_loading_the_codecs_for_describe_requests_does_not_import_the_kio_librar
         f"get_codec(ApiKey.DESCRIBE_CONFIGS, 4), get_codec(ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0)\n{REPORT}"
     )
     assert "kio" not in loaded
+
+
+def test_the_clients_of_aiokafka_load_only_when_they_are_used() -> None:
+    start = "import ktui.adapters.client.connections.aiokafka_imports\n"
+    clients = {"aiokafka.consumer", "aiokafka.producer"}
+    assert loaded_by(f"{start}{REPORT}")[1].isdisjoint(clients)
+    assert loaded_by(f"{start}from aiokafka import AIOKafkaConsumer, AIOKafkaProducer\n{REPORT}")[1] > clients

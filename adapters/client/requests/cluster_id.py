@@ -29,8 +29,6 @@ async def read_cluster_id(link: Link, advertised: AdvertisedBrokers | None = Non
     not grow with the number of partitions. The brokers that it lists are added to `advertised`.
     """
     if ApiKey.METADATA not in await link.versions():
-        # Imported late, because `status` sends its first request before the Metadata decoder is loaded.
-
         return await read_controller_cluster_id(link) or None
     if not await supports(link, ApiKey.METADATA, _FIRST_VERSION_WITH_ID):
         return None

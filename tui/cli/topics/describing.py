@@ -127,7 +127,6 @@ async def _read_details(
     *,
     is_distant: bool = False,
 ) -> _Details:
-    # Imported lazily, so that the first requests do not wait for the modules that read groups.
     topics = _existing(snapshot, names)
     return await gather_pair(
         fetch_details_of_topics(cluster.pool, topics, timeout_s=target.timeout_s),
@@ -147,8 +146,7 @@ async def _missing_topic_errors(cluster: OpenCluster, missing: Sequence[str]) ->
 async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None:
     """Describe the dead-letter records that a topic holds, judging by its newest records or its name.
 
-    Returns None for an ordinary topic. The imports are lazy because few topics need the modules that read
-    records.
+    Returns None for an ordinary topic.
     """
     return describe_dead_letter_topic(
         topic, unknown_to_none(await best_effort(detect_dead_letter_writer(cluster.operator.admin, topic)))

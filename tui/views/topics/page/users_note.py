@@ -59,7 +59,6 @@ class UsersNote:
         return tuple((run,) for run in runs if run.text)
 
     async def _search(self, cluster: LiveCluster) -> TopicUsers:
-        # Imported on the feed's thread, so that the screen does not wait.
         topic = self._topic
         snapshot = self._state.snapshot
         names = frozenset(one.name for one in snapshot.topics)
