@@ -11,4 +11,6 @@ own groups. FindCoordinator is never sent, because it makes brokers create `__co
 A group's history, such as when its members left and when it last committed, belongs to the ledger in `activity/`. It
 outlives the store's caches, and the watcher saves it. `verdict.py` derives a group's progress from its offsets.
 `tests/support/pager/` checks the resulting alerts over a simulated week and a recording of real consumers.
+
+`why/` diagnoses the lag of one group, and `history/` reads its commit log.
 """

@@ -50,7 +50,7 @@ async def test_metadata_prefetch_does_not_import_the_response_handlers() -> None
         _, loaded = await asyncio.to_thread(loaded_by, PREFETCH_SCRIPT, str(stub.address))
     assert stub.keys() == [METADATA, METADATA]  # the cluster id, then all topics
     assert "ktui.adapters.client.connections.pool" in loaded
-    assert loaded.isdisjoint({"ktui.adapters.live.reducer", "ktui.adapters.events.timeline"})
+    assert loaded.isdisjoint({"ktui.adapters.live.snapshot_reducer", "ktui.adapters.events.timeline"})
 
 
 async def test_metadata_prefetch_failure_is_raised_when_its_result_is_awaited() -> None:
