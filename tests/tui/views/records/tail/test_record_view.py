@@ -194,9 +194,9 @@ async def test_masked_data_is_absent_from_screen_clipboard_and_export(
     monkeypatch.chdir(tmp_path)
     rules = (MaskRule("ord*", ".card.number"), MaskRule("orders", part=RecordPart.KEY))
     async with tail_of(tails, mask_rules=rules) as ui:
-        secret = record(17, b"alice", b'{"card":{"number":"4711-0815","kind":"x"}}')
+        secret = record(17, b"alice", b'{"card":{"number":"471193-0815","kind":"x"}}')
         await publish_tail(
-            ui, tails.last, [secret, record(18, b"alice", b"card 4711-0815")], is_read_through=True
+            ui, tails.last, [secret, record(18, b"alice", b"card 471193-0815")], is_read_through=True
         )
         assert "  masked" in ui.lines[2]
         seen = [ui.text]
@@ -213,7 +213,7 @@ async def test_masked_data_is_absent_from_screen_clipboard_and_export(
         seen.append(only_file_text(tmp_path))
         assert ["kind" in text for text in (seen[0], seen[1], seen[-1])] == [True, True, True], seen
         for text in seen:
-            assert "4711" not in text
+            assert "471193" not in text
             assert "alice" not in text
 
 
