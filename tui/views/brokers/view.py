@@ -28,8 +28,8 @@ from ktui.tui.subject import Kind, Ref, Subject, subject_of
 from ktui.tui.text.controllers import controller_since
 from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.latency import slow_brokers_text
-from ktui.tui.views.balance_banner import BalanceBanner
 from ktui.tui.views.brokers import rows as brokers
+from ktui.tui.views.brokers.balance_banner import BalanceBanner
 from ktui.tui.views.brokers.details import BrokerDetails
 from ktui.tui.views.brokers.placement.panel import PlacementMap
 from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView

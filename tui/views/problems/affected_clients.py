@@ -15,7 +15,7 @@ from ktui.tui.problems.descriptions import join_with_conjunction
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.topic_consumers import UNKNOWN_CONSUMERS, ConsumerIndex
+from ktui.tui.views.groups.topic_consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut_start
 

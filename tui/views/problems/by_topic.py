@@ -25,7 +25,7 @@ from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
 from ktui.tui.text.formats import number
 from ktui.tui.text.partition_states import STATE_TEXTS
-from ktui.tui.views.topic_consumers import UNKNOWN_CONSUMERS, ConsumerIndex
+from ktui.tui.views.groups.topic_consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.tui.views.topics import rows as topic_table
 from ktui.tui.views.topics.columns import TopicRowContext
 from ktui.widgets.tables.names import NamedRows, NameParts

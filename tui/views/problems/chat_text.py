@@ -12,9 +12,9 @@ from ktui.tui.problems.descriptions import problem_title
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import address_and_rack
+from ktui.tui.views.groups.topic_consumers import ConsumerIndexer
 from ktui.tui.views.problems.affected_clients import KnownClients
 from ktui.tui.views.problems.details import detail_lines, impacted_broker
-from ktui.tui.views.topic_consumers import ConsumerIndexer
 from ktui.widgets.text.cells import plain
 
 _WIDTH: Final = 600

@@ -39,6 +39,7 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.read_failures import MAX_FAILURE_LINES
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView, heading
+from ktui.tui.views.groups.topic_consumers import ConsumerIndexer
 from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.tui.views.partitions.rows import REPLICAS_HELP
@@ -56,7 +57,6 @@ from ktui.tui.views.problems.filtering import FilteredProblemRows, ProblemSearch
 from ktui.tui.views.problems.related_events import related_event_lines
 from ktui.tui.views.tab_names import tab_names
 from ktui.tui.views.tabbed_view import TAB_STEPS
-from ktui.tui.views.topic_consumers import ConsumerIndexer
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone

@@ -29,8 +29,8 @@ from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.stale_figures import marked_if_stale
 from ktui.tui.text.traffic_changes import SHORT_MARK_WIDTH, ageless_mark, change_mark, mark_width_within
+from ktui.tui.views.groups.topic_consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.tui.views.last_write_times import NO_LAST_WRITES, LastWrites
-from ktui.tui.views.topic_consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.tui.views.topics.page.deletion_status import BEING_DELETED, describe_deletion
 from ktui.widgets.tables.row_cells import NotedCell
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone, as_line, line

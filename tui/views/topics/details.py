@@ -27,11 +27,11 @@ from ktui.tui.text.formats import UNKNOWN, first_few, number
 from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.groups.topic_consumers import UNKNOWN_CONSUMERS, ConsumerIndex, TopicConsumer
 from ktui.tui.views.last_write_times import LastWrites
 from ktui.tui.views.overview.traffic import SPANS_S
 from ktui.tui.views.partitions import rows as partition_rows
 from ktui.tui.views.small_charts import chart_gap_s, chart_span_s
-from ktui.tui.views.topic_consumers import UNKNOWN_CONSUMERS, ConsumerIndex, TopicConsumer
 from ktui.tui.views.topics.columns import retention_label
 from ktui.tui.views.topics.page import group_rows
 from ktui.widgets.charts.area_chart import AreaData, area_chart

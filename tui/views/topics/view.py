@@ -36,12 +36,12 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.traffic_changes import leading_changes
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.groups.topic_consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.last_writes import LastWriteReader
 from ktui.tui.views.messages import Navigate, SwitchList
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.tabbed_view import TAB_STEPS
-from ktui.tui.views.topic_consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics import by_prefix, rows
 from ktui.tui.views.topics.byte_changes import ByteChanges
 from ktui.tui.views.topics.columns import (

@@ -14,8 +14,8 @@ from ktui.adapters.problems.model import (
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner
 from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.views.groups.topic_consumers import ConsumerIndexer
 from ktui.tui.views.problems.affected_clients import KnownClients, affected_client_lines
-from ktui.tui.views.topic_consumers import ConsumerIndexer
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import kraft, partition, small, topic, without_broker_2
 from tests.tui.group_builders import detail, listed, part, view

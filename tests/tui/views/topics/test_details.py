@@ -11,7 +11,7 @@ from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.lists.slices import run_steps_sync
-from ktui.tui.views.topic_consumers import ConsumerIndexer
+from ktui.tui.views.groups.topic_consumers import ConsumerIndexer
 from ktui.tui.views.topics.details import MAX_UNHEALTHY_SCANNED, TopicDetailContext, topic_lines
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import partition, topic

@@ -15,7 +15,7 @@ from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.subject import NO_SUBJECT, Kind, Subject, partition_subject
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.balance_banner import BalanceBanner
+from ktui.tui.views.brokers.balance_banner import BalanceBanner
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.partitions.reassignments import rows

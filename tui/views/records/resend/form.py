@@ -30,10 +30,10 @@ from ktui.tui.dialogs.records.new_record import produce_confirmation
 from ktui.tui.dialogs.records.produce_form import SingleRecord, write
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.groups.topic_consumers import ConsumerIndexer
 from ktui.tui.views.records.resend import preview
 from ktui.tui.views.records.tail.lines import one_line
 from ktui.tui.views.records.tail.record_text import RecordDisplayOptions, lines_beside
-from ktui.tui.views.topic_consumers import ConsumerIndexer
 from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec
 from ktui.widgets.forms.inputs import LinesInput

@@ -7,7 +7,12 @@ from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.lists.slices import run_steps_sync
-from ktui.tui.views.topic_consumers import BATCH_SIZE, ConsumerIndex, ConsumerIndexer, has_all_group_offsets
+from ktui.tui.views.groups.topic_consumers import (
+    BATCH_SIZE,
+    ConsumerIndex,
+    ConsumerIndexer,
+    has_all_group_offsets,
+)
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cut_line
 from tests.tui.builders import NOW, topic
