@@ -83,7 +83,8 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
     failure: Exception | None = None
     try:
         with collecting(notes):
-            code = asyncio.run(_run_until_signal(work)) or ExitCode.DONE
+            # Calling `work` runs the command's lazy imports, which Ctrl-C could not interrupt inside the event loop.
+            code = asyncio.run(_run_until_signal(work())) or ExitCode.DONE
     except BrokenPipeError:
         code = ExitCode.DONE
     except (AdapterError, SignalError) as error:
@@ -124,7 +125,7 @@ def _with_suggestion(error: AdapterError) -> str:
             message = f"{message.removesuffix('.')}. {suggestion}"
 
     with contextlib.suppress(Exception):  # A failed or interrupted lookup must not hide the actual error.
-        asyncio.run(_run_until_signal(append_suggestion))
+        asyncio.run(_run_until_signal(append_suggestion()))
     return message
 
 
@@ -176,10 +177,10 @@ def exit_process(code: int) -> NoReturn:
     os._exit(code)
 
 
-async def _run_until_signal(work: Callable[[], Awaitable[int | None]]) -> int | None:
+async def _run_until_signal(work: Awaitable[int | None]) -> int | None:
     """Await `work`. On SIGINT, SIGTERM or SIGHUP, cancel it and raise `SignalError`."""
     loop = asyncio.get_running_loop()
-    task = asyncio.ensure_future(work())
+    task = asyncio.ensure_future(work)
     received: list[int] = []
 
     def on_signal(number: int) -> None:

@@ -1,7 +1,8 @@
 import asyncio
 import signal
 import sys
-from collections.abc import Iterator
+from collections.abc import Coroutine, Iterator
+from typing import Any
 from unittest.mock import AsyncMock, Mock
 
 import pytest
@@ -59,6 +60,23 @@ def test_second_signal_while_the_event_loop_closes_prints_no_traceback(
     with pytest.raises(SystemExit) as raised:
         exits.run_command(work)
     assert (raised.value.code, ignored) == (128 + signal.SIGTERM, [])
+
+
+def test_ctrl_c_interrupts_the_lazy_import_of_a_command(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(exits, "exit_process", sys.exit)
+    finish_import = AsyncMock()
+
+    def load() -> Coroutine[Any, Any, None]:
+        signal.raise_signal(signal.SIGINT)
+        return finish_import()
+
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)  # A background job ignores SIGINT.
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            exits.run_command(load)
+    finally:
+        signal.signal(signal.SIGINT, before)
+    finish_import.assert_not_called()
 
 
 def test_wrong_kind_of_port_is_a_connection_error_and_not_a_rejection() -> None:

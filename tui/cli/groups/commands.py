@@ -1,7 +1,5 @@
 """The `ktui group` commands, which list, describe, diagnose, reset and delete consumer groups."""
 
-from functools import partial
-
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -45,9 +43,8 @@ def list_groups(
     describe are listed.
     """
     require_address(target)
-    # A lambda would load the lazy module inside the event loop.
     run_command(
-        partial(listing.list_groups, target, patterns, with_lag=with_lag, as_json=as_json, as_csv=as_csv)
+        lambda: listing.list_groups(target, patterns, with_lag=with_lag, as_json=as_json, as_csv=as_csv)
     )
 
 
