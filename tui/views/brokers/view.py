@@ -11,7 +11,6 @@ from ktui.adapters.cluster.cordons import is_broker_cordoned
 from ktui.adapters.cluster.displaced_leaders import count_displaced_leaders
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.problems.node_states import broker_health
-from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.problems.model import ProblemKind
@@ -108,7 +107,6 @@ class BrokersView(DetailedTableView):
         self._unhealthy: frozenset[int] = frozenset()
         """The brokers that were not up or had a full disk when the screen was last opened."""
         self._should_select_unhealthy = False
-        self._displaced: tuple[TopicMap | None, Mapping[int, int]] = None, {}
 
     def show_location(self, place: Location) -> None:
         """Show the list, and select a broker that has gone down or filled its disk since the last visit."""
@@ -360,9 +358,7 @@ class BrokersView(DetailedTableView):
         state = self.state
         if (note := due_election(state.snapshot, state.problems)) is None:
             return ()
-        if self._displaced[0] is not state.snapshot.topics:
-            self._displaced = state.snapshot.topics, count_displaced_leaders(state.snapshot.topics)
-        ids = sorted(self._displaced[1])
+        ids = sorted(count_displaced_leaders(state.snapshot.topics))
         where = f" on broker {ids[0]}{and_more(len(ids) - 1)}" if ids else ""
         return election_advice(note, state.hint("elect"), where)
 

@@ -2,9 +2,11 @@
 
 from dataclasses import replace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
+from ktui.adapters.cluster import health
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.events.entries import TimelineEntry
@@ -90,3 +92,12 @@ def test_broker_that_only_follows_has_lost_no_leaders() -> None:
     rows = [partition(index, [1, 2, 3], leader=1 if index else 2) for index in range(6)]
     shown = facts(kraft([topic("orders", rows)]), timeline=timeline(), is_past_unknown=True)
     assert "Earlier" not in lines(event_panel(shown, 76, 1))[0]
+
+
+def test_redraw_does_not_scan_the_partitions_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    rows = [partition(index, [1, 2, 3], leader=2) for index in range(6)]
+    shown = facts(kraft([topic("orders", rows)]), timeline=timeline(), is_past_unknown=True)
+    first = lines(event_panel(shown, 76, 1))
+    monkeypatch.setattr(health, "joined_columns", Mock(side_effect=AssertionError("scanned again")))
+    assert lines(event_panel(shown, 76, 1)) == first
+    assert "Earlier: leaders moved" in first[0]
