@@ -11,7 +11,7 @@ from textual import on
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.common.steps import Steps
@@ -265,10 +265,9 @@ class CausesView(PageTabView, DetailedTableView):
         """Return the cluster's read failures, plus a failed inspection and each fact that could not be read."""
         faults = [*super().faults(), *self._reader.faults("causes", f"group {self._group}")]
         if self._diagnosis is not None:
-            faults += (
-                ReadFailure(f"{fact} unknown", "", reason.text, self._unknown_since, kind=reason.kind)
-                for fact, reason in self._diagnosis.facts.unknown.items()
-            )
+            for fact, reason in self._diagnosis.facts.unknown.items():
+                what = fact if reason.kind is FailureKind.UNSUPPORTED else f"{fact} unknown"
+                faults.append(ReadFailure(what, "", reason.text, self._unknown_since, kind=reason.kind))
         return faults
 
     def empty_text(self, model: RowModel) -> str:

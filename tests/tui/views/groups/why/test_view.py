@@ -296,3 +296,4 @@ async def test_lag_diagnosis_shows_an_unsupported_read_as_a_note(
         await open_causes(ui)
         await ui.until(lambda: "This server does not report: history" in ui.text)
         assert "no Fetch" not in ui.text
+        assert "history unknown" not in ui.text
