@@ -2,6 +2,7 @@
 
 import asyncio
 import errno
+import time
 from contextlib import asynccontextmanager
 from pathlib import Path
 from unittest.mock import AsyncMock, Mock
@@ -59,6 +60,26 @@ async def test_recorder_fails_and_says_what_was_saved_if_it_could_not_write(
     text = " ".join(capsys.readouterr().err.split())
     assert f"recorded for 0:00:{saved:02} " in text
     assert f"0:00:{lost:02} of 0:00:10 was not saved: Disk full" in text if lost else "not saved" not in text
+
+
+async def test_duration_starts_once_the_cluster_has_responded(monkeypatch, capsys):
+    async def record(on_second, until) -> None:
+        await asyncio.sleep(until - time.monotonic() + 0.01)
+
+    @asynccontextmanager
+    async def recording_session(*_):
+        yield Mock(
+            connect=lambda: asyncio.sleep(5),
+            record=record,
+            snapshot=ClusterSnapshot(),
+            progress=RecorderProgress(1, 1, 0, None),
+        )
+
+    monkeypatch.setattr("ktui.tui.cli.recordings.record.recording_session", recording_session)
+    await _run_recording(
+        ConnectionConfig(), Mock(size=1, path=Path("r.ktui"), limit_bytes=1 << 30), "prod", 3
+    )
+    assert "recorded for 0:00:03 " in " ".join(capsys.readouterr().err.split())
 
 
 @pytest.mark.parametrize("number", [errno.ENOSPC, errno.EDQUOT, errno.EFBIG])
