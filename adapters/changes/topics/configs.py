@@ -14,8 +14,9 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
-from ktui.adapters.client.requests.group_configs import describe_group_configs
-from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
+from ktui.adapters.client.requests.group_configs import NEEDS_KAFKA_4, describe_group_configs
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, NotSupportedError
 from ktui.adapters.common.parsing.duration_text import format_exact_duration
 from ktui.adapters.common.parsing.fields import Field, OneOf, parse_whole_number, split_lines
 from ktui.frozen import frozen
@@ -148,6 +149,9 @@ async def read_configs(
     if owner.kind is ConfigResourceType.TOPIC:
         return await admin.client.topic_configs(owner.name, with_documentation=with_documentation)
     if owner.kind is ConfigResourceType.GROUP:
+        # A console withholds the request in ZooKeeper mode, so no broker would report that it is unsupported.
+        if (await admin.identity()).mode is Mode.ZOOKEEPER:
+            raise NotSupportedError(NEEDS_KAFKA_4)
         describe = partial(describe_group_configs, name=owner.name, include_documentation=with_documentation)
         return await admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe)
 

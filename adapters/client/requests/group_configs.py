@@ -1,6 +1,7 @@
 """DescribeConfigs (32) for a group. A group can have configs before it exists."""
 
 from collections.abc import Mapping
+from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.gate.denials import unless_denied
@@ -8,6 +9,8 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue, config_values
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError
+
+NEEDS_KAFKA_4: Final = "Group configs require Kafka 4.0 or later."
 
 
 async def describe_group_configs(
@@ -27,7 +30,7 @@ async def describe_group_configs(
         result = response.results[0]
         # No version of the request announces the resource type, so older brokers reject it as invalid.
         if result.error_code == ErrorCode.INVALID_REQUEST or not (result.error_code or result.configs):
-            raise NotSupportedError("Group configs require Kafka 4.0 or later.")
+            raise NotSupportedError(NEEDS_KAFKA_4)
         if result.error_code:
             needs = f"DescribeConfigs on group {name}"
             raise error_for_code(result.error_code, result.error_message, needs=needs)

@@ -4,12 +4,16 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.blocking.policy import DeniedByPolicyError
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import Mode
 from tests.adapters.changes.scenarios import with_groups
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import small
@@ -91,3 +95,15 @@ async def test_opening_group_configs_on_an_older_cluster_says_that_kafka_4_0_is_
     async with on_billing(kafka, tmp_path) as ui:
         await ui.press(key)
         await ui.until(lambda: "Kafka 4.0" in ui.text)
+
+
+async def test_zookeeper_mode_says_that_kafka_4_0_is_required_although_the_request_is_withheld(
+    tmp_path: Path,
+) -> None:
+    kafka = with_groups(SimulatedCluster(mode=Mode.ZOOKEEPER))
+    kafka.intercept(
+        ApiKey.DESCRIBE_CONFIGS, Mock(side_effect=DeniedByPolicyError("DescribeConfigs not sent"))
+    )
+    async with on_billing(kafka, tmp_path) as ui:
+        await ui.press("d")
+        await ui.until(lambda: "Group configs require Kafka 4.0" in ui.text)
