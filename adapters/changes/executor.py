@@ -245,15 +245,21 @@ class ChangeExecutor:
         else:
             draft = await self._draft_and_check_zookeeper(operation, context, change)
             missing = await self._missing_permissions(operation, draft.change)
+        reminder = self._reminder(operation, draft.change, identity.cluster_id)
+        if reminder is not None and (harms := operation.harms_if_repeated(draft.change)):
+            draft = replace(draft, harm_checks=(*draft.harm_checks, HarmCheck.settled(harms)))
         plan = self._complete_plan(operation, draft, identity, missing)
         if draft.receiver is None and self.snapshot().has_no_controller:
             plan = replace(plan, warnings=(_NO_CONTROLLER_WARNING, *plan.warnings))
-        reminder = self._last_attempt(
-            operation_for(plan.change).name, plan.cluster_id, plan.subject
-        ).reminder()
-        if not operation.has_journal:
-            reminder = self._unfinished.reminder(operation.name, plan.cluster_id, plan.subject) or reminder
         return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
+
+    def _reminder(self, operation: Operation[Any], change: Change, cluster_id: str | None) -> str | None:
+        """Return a warning if the last attempt at a planned change was interrupted or killed."""
+        subject = operation.subject(change)
+        reminder = self._last_attempt(operation_for(change).name, cluster_id, subject).reminder()
+        if operation.has_journal:
+            return reminder
+        return self._unfinished.reminder(operation.name, cluster_id, subject) or reminder
 
     def plan_context(self, identity: ClusterInfo) -> PlanContext:
         target = with_safeguards(self._target, identity.cluster_id)

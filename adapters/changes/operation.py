@@ -19,6 +19,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.harms import HARMLESS, Findings
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.late_harms import LateHarms
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
@@ -351,6 +352,10 @@ class Operation[C: Change](ABC):
         `apply` does this too, unless its context `defers_wait`.
         """
         return [None] * len(plans)
+
+    def harms_if_repeated(self, change: C) -> Findings:
+        """Return the harms of a planned change whose last attempt did not finish, and may have taken effect."""
+        return HARMLESS
 
     def changes_nothing(self, change: C) -> bool:
         """Return whether the plan found the requested state. The change is still sent, as that read may be stale."""

@@ -1,4 +1,4 @@
-"""The harms of an offset reset: a target past the end, and a consumer that would overwrite the new offsets."""
+"""The harms of an offset reset: a target past the end, a repeated skip, and a consumer that overwrites it."""
 
 import asyncio
 import contextlib
@@ -59,6 +59,19 @@ def past_end_check(change: ResetOffsets, unread: Mapping[TopicPartition, range])
         )
         harms = (Harm(HarmKind.SKIP_RECORDS, text, change.group),)
     return HarmCheck.settled(harms)
+
+
+def repeated_skip_harms(change: ResetOffsets) -> Findings:
+    """Return the harm of repeating a reset that moves forward from the committed offsets."""
+    is_relative = change.aim in (ResetTarget.SHIFT, ResetTarget.SKIP)
+    if not is_relative or not any(move.after > (move.before or 0) for move in change.moves):
+        return HARMLESS
+    text = (
+        f"The last reset of {change.group} did not finish, but may have moved its offsets and those of the groups "
+        f"before it in that command. --{change.aim} would skip more records in those groups. Check their offsets, "
+        "and leave out the groups that have already moved."
+    )
+    return (Harm(HarmKind.SKIP_RECORDS, text, change.group),)
 
 
 async def consumer_check(

@@ -41,9 +41,10 @@ from ktui.adapters.changes.groups.reset_harms import (
     needs_marker,
     past_end_check,
     read_own_resets,
+    repeated_skip_harms,
 )
 from ktui.adapters.changes.groups.streams_state import streams_state_warnings
-from ktui.adapters.changes.harms import unmeasured_warnings
+from ktui.adapters.changes.harms import Findings, unmeasured_warnings
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.offsets_at_time import require_offsets_at_time
@@ -211,6 +212,9 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             preconditions=(self._offsets_as_planned(change, state), _targets_in_range(change)),
             harm_checks=(past_end_check(change, targets.overshot), consumer),
         )
+
+    def harms_if_repeated(self, change: ResetOffsets) -> Findings:
+        return repeated_skip_harms(change)
 
     def changes_nothing(self, change: ResetOffsets) -> bool:
         return not change.moves and not change.offline

@@ -5,11 +5,14 @@ import json
 import time
 from array import array
 from contextlib import asynccontextmanager
+from datetime import UTC, datetime, timedelta
+from functools import partial
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.changes.audit import AuditIntent, AuditLog
 from ktui.adapters.changes.batch import ChangeBatch
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups import recent_commits, reset_harms
@@ -348,3 +351,44 @@ async def test_command_prompts_for_every_harm_before_the_first_reset(cluster, re
     assert offsets(cluster) == [200, 40, 10]
     assert await reset_all() == 0
     assert offsets(cluster) == [100, 100, 100]
+
+
+async def leave_killed_reset(executor: ChangeExecutor, paths, group: str) -> None:
+    plan = await executor.plan(ResetOffsets(group, ResetTarget.SHIFT, 10))
+    audit = AuditLog(paths.audit, now=lambda: datetime.now(UTC) - timedelta(hours=1))
+    audit.write_intent(AuditIntent("reset-offsets", plan.subject, {}, plan.cluster_id))
+
+
+@pytest.mark.parametrize(
+    ("change", "is_harmful"),
+    [
+        (ResetOffsets("job", ResetTarget.SHIFT, 10), True),
+        (ResetOffsets("job", ResetTarget.SKIP, only=(("orders", (0,)),)), True),
+        (ResetOffsets("job", ResetTarget.SHIFT, -10), False),
+        (ResetOffsets("job", ResetTarget.OFFSET, 50), False),
+        (ResetOffsets("other", ResetTarget.SHIFT, 10), False),
+    ],
+)
+async def test_only_a_relative_skip_is_harmful_after_a_killed_reset(executor, paths, change, is_harmful):
+    await leave_killed_reset(executor, paths, "job")
+    plan = await executor.plan(change)
+    assert [harm.kind for harm in plan.harms] == [HarmKind.SKIP_RECORDS] * is_harmful
+
+
+async def test_rerun_of_a_killed_shift_moves_no_group_until_it_is_confirmed(
+    cluster, executor, paths, monkeypatch
+):
+    @asynccontextmanager
+    async def open_cluster(*_, **__):
+        yield SimpleNamespace(operator=executor, wait_until_reachable=AsyncMock())
+
+    monkeypatch.setattr(changing, "open_cluster", open_cluster)
+    await leave_killed_reset(executor, paths, "job")
+    changes = [ResetOffsets(group, ResetTarget.SHIFT, 10) for group in ("other", "job")]
+    rerun = partial(changing.reset_groups, ConnectionConfig(), changes, exports=False, executes=True)
+    with pytest.raises(GuardError):
+        await rerun()
+    assert offsets(cluster) == [100, 40, 10]
+    await rerun(confirmed=["job"])
+    assert offsets(cluster) == [100, 50, 20]
+    assert not (await executor.plan(changes[1])).harms
