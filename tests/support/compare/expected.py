@@ -16,6 +16,10 @@ def _same_type(old: object, new: object) -> bool:
     return type(old) is type(new) or {type(old), type(new)} == {int, float}
 
 
+def _is_new(old: object, new: object) -> bool:
+    return old is ...
+
+
 def _same_but_numbers(old: object, new: object) -> bool:
     return re.sub(r"\d+", "", str(old)) == re.sub(r"\d+", "", str(new))
 
@@ -61,6 +65,15 @@ EXPECTED: Final = (
     Expected("broker why", "response_ms", "Each run measures it"),
     Expected(
         "topic keys", "keys.(key|key_base64|partitions?)", "Equally frequent keys appear as they were fetched"
+    ),
+    Expected("topic (list|describe)", "max_replication_factor", "A new field", _is_new, until="0.8.0"),
+    Expected("topic restore", "harms", "A restore can have harms", _is_new, until="0.8.0"),
+    Expected(
+        "topic create",
+        "plan.(confirm|harms|warnings)",
+        "A retention that loses records is a harm instead of a warning",
+        lambda old, new: ... in (old, new) or old is None,
+        until="0.8.0",
     ),
 )
 
