@@ -75,6 +75,20 @@ EXPECTED: Final = (
         lambda old, new: ... in (old, new) or old is None,
         until="0.8.0",
     ),
+    Expected(
+        "upgrade check",
+        r"findings(\.\w+)?",
+        "The finding `zookeeper-state` is gone, so the others move up",
+        lambda old, new: True,
+        until="0.8.0",
+    ),
+    Expected(
+        "tail",
+        "gaps.message",
+        "The message says why the search is uncertain",
+        lambda old, new: new == "A stored key resembles the search key.",
+        until="0.8.0",
+    ),
 )
 
 
