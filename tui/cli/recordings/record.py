@@ -127,7 +127,9 @@ async def _run_recording(
     try:
         async with recording_session(target, store, name) as session:
             await session.connect()
-            started = time.monotonic()  # A slow login must not use up the duration.
+            # A slow login must neither use up the duration nor count as time that was not saved.
+            started = time.monotonic()
+            reporter = _RecordingReporter(store)
             _print_timestamped(_start_message(session.snapshot, store, for_s))
             deadline = None if for_s is None else started + for_s
 

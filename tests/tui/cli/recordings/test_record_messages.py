@@ -5,7 +5,7 @@ import errno
 import time
 from contextlib import asynccontextmanager
 from pathlib import Path
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import Mock
 
 import pytest
 
@@ -35,13 +35,15 @@ def test_recorder_reports_once_that_it_gave_up_authenticating(
 
 @pytest.mark.parametrize(
     ("failing", "code", "lost", "saved"),
-    [(range(0), 0, None, 10), (range(3, 10), 2, 7, 3), (range(3, 5), 2, 2, 8)],
-    ids=["whole", "stays-full", "recovers"],
+    [(range(0), 0, None, 10), (range(3, 10), 2, 7, 3), (range(3, 5), 2, 2, 8), (range(2), 2, 2, 8)],
+    ids=["whole", "stays-full", "recovers", "starts-full"],
 )
 async def test_recorder_fails_and_says_what_was_saved_if_it_could_not_write(
     monkeypatch, capsys, failing, code, lost, saved
 ):
-    session = Mock(connect=AsyncMock(), snapshot=ClusterSnapshot(), error=None, has_given_up_login=False)
+    session = Mock(
+        connect=lambda: asyncio.sleep(20), snapshot=ClusterSnapshot(), error=None, has_given_up_login=False
+    )
 
     async def record(on_second, until) -> None:
         for second in range(10):
