@@ -188,6 +188,7 @@ class ChangeExecutor:
         self.is_interruptible = self.obeys_lock = True
         self._can_read_zookeeper = can_read_zookeeper
         self._unchecked: list[_AppliedChange] | None = None
+        self._unrepeatable: list[LastAttempt] = []
 
     async def plan(self, change: Change) -> ChangePlan:
         """Build the plan for a change without applying it.
@@ -424,18 +425,37 @@ class ChangeExecutor:
             if observer:
                 observer.finished(plan, error)
             raise
+        self._guard_against_rerun(plan)
         if observer:
             observer.finished(plan, outcome)
         return outcome
+
+    def _guard_against_rerun(self, plan: ChangePlan) -> None:
+        """Record a list's change as interrupted until the list ends, if repeating the change would do harm.
+
+        A list that stops between two changes leaves no unfinished entry in the audit log.
+        """
+        operation = operation_for(plan.change)
+        if self._unchecked is not None and operation.harms_if_repeated(plan.change):
+            attempt = self._last_attempt(operation.name, plan.cluster_id, plan.subject)
+            attempt.save(f"Interrupted after it had changed {plan.subject.text}, before the end of its list.")
+            self._unrepeatable.append(attempt)
 
     def for_list(self) -> ChangeExecutor:
         """Return an executor for several changes of one operation, which wait only once, in `check_lasting`."""
         executor = copy.copy(self)
         executor._unchecked = []  # noqa: SLF001 (the copy is of this class)
+        executor._unrepeatable = []  # noqa: SLF001 (as above)
         return executor
 
     async def check_lasting(self) -> list[tuple[ChangePlan, ChangeOutcome]]:
-        """Return each plan of the list that another client has reverted with its new outcome, and audit that."""
+        """End the list. Return each plan that another client has reverted with its new outcome, and audit that."""
+        reverted = await self._find_reverted()
+        while self._unrepeatable:
+            self._unrepeatable.pop().forget()
+        return reverted
+
+    async def _find_reverted(self) -> list[tuple[ChangePlan, ChangeOutcome]]:
         if not (applied := self._unchecked):
             return []
         self._unchecked = []

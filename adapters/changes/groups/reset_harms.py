@@ -63,13 +63,12 @@ def past_end_check(change: ResetOffsets, unread: Mapping[TopicPartition, range])
 
 def repeated_skip_harms(change: ResetOffsets) -> Findings:
     """Return the harm of repeating a reset that moves forward from the committed offsets."""
-    is_relative = change.aim in (ResetTarget.SHIFT, ResetTarget.SKIP)
-    if not is_relative or not any(move.after > (move.before or 0) for move in change.moves):
+    is_skip = change.aim is ResetTarget.SKIP or (change.aim is ResetTarget.SHIFT and change.value > 0)
+    if not is_skip or not any(move.after > (move.before or 0) for move in change.moves):
         return HARMLESS
     text = (
-        f"The last reset of {change.group} did not finish, but may have moved its offsets and those of the groups "
-        f"before it in that command. --{change.aim} would skip more records in those groups. Check their offsets, "
-        "and leave out the groups that have already moved."
+        f"The last reset of {change.group} did not finish, but may have moved its offsets. --{change.aim} would "
+        "then skip more records. Check the offsets, and leave out the group if it has already moved."
     )
     return (Harm(HarmKind.SKIP_RECORDS, text, change.group),)
 

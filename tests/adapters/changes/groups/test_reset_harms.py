@@ -16,7 +16,12 @@ from ktui.adapters.changes.audit import AuditIntent, AuditLog
 from ktui.adapters.changes.batch import ChangeBatch
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups import recent_commits, reset_harms
-from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget, reset_from_file
+from ktui.adapters.changes.groups.reset_change import (
+    PlannedOffset,
+    ResetOffsets,
+    ResetTarget,
+    reset_from_file,
+)
 from ktui.adapters.changes.harms import HarmKind
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.outdated_plans import as_reviewed
@@ -392,3 +397,24 @@ async def test_rerun_of_a_killed_shift_moves_no_group_until_it_is_confirmed(
     await rerun(confirmed=["job"])
     assert offsets(cluster) == [100, 50, 20]
     assert not (await executor.plan(changes[1])).harms
+
+
+def test_rewind_that_retention_moves_forward_is_no_repeated_skip():
+    change = ResetOffsets("job", ResetTarget.SHIFT, -10, moves=(PlannedOffset(*ORDERS, 40, 70),))
+    assert not reset_harms.repeated_skip_harms(change)
+
+
+@pytest.mark.parametrize(("shift", "moved"), [(10, ["other"]), (-5, [])])
+async def test_list_that_stops_between_groups_guards_only_those_that_have_skipped(executor, shift, moved):
+    changes = [ResetOffsets(group, ResetTarget.SHIFT, shift) for group in ("other", "job")]
+    await executor.for_list().apply(await executor.plan(changes[0]), typed="yes")
+    plans = [await executor.plan(change) for change in changes]
+    assert [harm.resource for plan in plans for harm in plan.harms] == moved
+    assert ["after it had changed" in " ".join(plan.warnings) for plan in plans] == [bool(moved), False]
+
+
+async def test_list_that_has_finished_can_be_repeated(cluster, executor):
+    batch = ChangeBatch(tuple(ResetOffsets(group, ResetTarget.SHIFT, 10) for group in ("other", "job")))
+    assert (await batch.apply(executor, await batch.plan(executor))).is_done
+    assert offsets(cluster) == [100, 50, 20]
+    assert not batch.summarize(await batch.plan(executor)).harms
