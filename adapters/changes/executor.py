@@ -422,24 +422,28 @@ class ChangeExecutor:
             ):
                 outcome = await self._apply(plan, typed, stages)
         except BaseException as error:
+            if isinstance(error, UnknownOutcomeError):
+                self._guard_against_rerun(plan, f"before the change to {plan.subject.text} was confirmed")
             if observer:
                 observer.finished(plan, error)
             raise
-        self._guard_against_rerun(plan)
+        if self._unchecked is not None:
+            # A list that stops between two changes leaves no unfinished entry in the audit log.
+            when = f"after it had changed {plan.subject.text}, before the end of its list"
+            if attempt := self._guard_against_rerun(plan, when):
+                self._unrepeatable.append(attempt)
         if observer:
             observer.finished(plan, outcome)
         return outcome
 
-    def _guard_against_rerun(self, plan: ChangePlan) -> None:
-        """Record a list's change as interrupted until the list ends, if repeating the change would do harm.
-
-        A list that stops between two changes leaves no unfinished entry in the audit log.
-        """
+    def _guard_against_rerun(self, plan: ChangePlan, when: str) -> LastAttempt | None:
+        """Record a change as interrupted if repeating it would do harm, and return that record."""
         operation = operation_for(plan.change)
-        if self._unchecked is not None and operation.harms_if_repeated(plan.change):
-            attempt = self._last_attempt(operation.name, plan.cluster_id, plan.subject)
-            attempt.save(f"Interrupted after it had changed {plan.subject.text}, before the end of its list.")
-            self._unrepeatable.append(attempt)
+        if not operation.harms_if_repeated(plan.change):
+            return None
+        attempt = self._last_attempt(operation.name, plan.cluster_id, plan.subject)
+        attempt.save(f"Interrupted {when}.")
+        return attempt
 
     def for_list(self) -> ChangeExecutor:
         """Return an executor for several changes of one operation, which wait only once, in `check_lasting`."""

@@ -26,10 +26,11 @@ from ktui.adapters.changes.harms import HarmKind
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.errors import GuardError, UnknownOutcomeError
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.model import Generation, GroupLog
 from ktui.adapters.groups.requests.commit_offsets import RESET_MARKER
@@ -418,3 +419,18 @@ async def test_list_that_has_finished_can_be_repeated(cluster, executor):
     assert (await batch.apply(executor, await batch.plan(executor))).is_done
     assert offsets(cluster) == [100, 50, 20]
     assert not batch.summarize(await batch.plan(executor)).harms
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("shift", "moved"), [(10, ["job"]), (-5, [])])
+async def test_skip_whose_outcome_is_unknown_is_not_repeated_unconfirmed(executor, monkeypatch, shift, moved):
+    change = ResetOffsets("job", ResetTarget.SHIFT, shift)
+    lost = AsyncMock(side_effect=UnknownOutcomeError("The response was lost."))
+    with monkeypatch.context() as patch:
+        patch.setattr(type(operation_for(change)), "apply", lost)
+        with pytest.raises(UnknownOutcomeError):
+            await executor.apply(await executor.plan(change), typed="yes")
+    again = await executor.plan(change)
+    assert [harm.resource for harm in again.harms] == moved
+    await executor.apply(again, typed=again.confirmation.expected)
+    assert not (await executor.plan(change)).harms
