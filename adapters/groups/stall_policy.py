@@ -1,4 +1,4 @@
-"""Defines a stall, and how much patience alerts and `group why` have with one. Does no I/O.
+"""Defines a stall, and how long alerts and `group why` tolerate one. Does no I/O.
 
 Both keep a partition's history in `activity.progress.Progress`, and differ only by their `StallPolicy`.
 """
