@@ -42,6 +42,7 @@ from ktui.tui.cli.text_table import table_lines
 from ktui.tui.clusters.summary import NEEDS_LOGIN, state_began_at
 from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.problems.document import problem_document
+from ktui.tui.problems.severity_words import SEVERITY_WORDS
 from ktui.tui.problems.verdict import format_unknown_areas
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.connection import unattended_connection_config
@@ -63,7 +64,13 @@ _TITLES: Final = (
     "DURATION",
     "PROBLEM",
 )
-_STATES: Final = ("red", "amber", "unknown", "partly known", "well")
+_STATES: Final = (
+    SEVERITY_WORDS[Severity.RED],
+    SEVERITY_WORDS[Severity.AMBER],
+    "unknown",
+    "partly known",
+    "healthy",
+)
 """The cluster states in output order."""
 MAX_CONCURRENT_CHECKS: Final = 32
 """The number of clusters that are checked at once. With many more, they would time out while waiting for the CPU."""
@@ -118,10 +125,10 @@ class ProfileStatus:
         if self.report is None:
             return "unknown"
         if self.report.wrong.worst is not None:
-            return "red" if self.report.wrong.worst.severity is Severity.RED else "amber"
+            return SEVERITY_WORDS[self.report.wrong.worst.severity]
         if self.report.code(is_strict=self.is_strict) is not ExitCode.DONE:
             return "unknown"
-        return "partly known" if self.report.wrong.not_known else "well"
+        return "partly known" if self.report.wrong.not_known else "healthy"
 
 
 def run_all_profiles(given: dict[str, Any]) -> NoReturn:

@@ -14,6 +14,7 @@ from ktui.adapters.watch.alerts.payloads import alert_document
 from ktui.tui.cli.watch.printer import BackgroundPrinter
 from ktui.tui.problems.commands import next_command
 from ktui.tui.problems.descriptions import describe_effect, problem_title, shell_step
+from ktui.tui.problems.severity_words import SEVERITY_WORDS
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 
@@ -46,7 +47,7 @@ def alert_annotations(
 def alert_line(alert: Alert) -> str:
     """Format a firing or resolved alert as one line.
 
-    For example: `prod: red: broker 3 is down: 2 partitions are offline. Next: start broker 3`.
+    For example: `prod: critical: broker 3 is down: 2 partitions are offline. Next: start broker 3`.
     """
     annotations = alert.annotations
     summary = annotations.get("summary", alert.key)
@@ -54,7 +55,7 @@ def alert_line(alert: Alert) -> str:
         return f"{alert.cluster}: resolved after {age(alert.ends_at - alert.starts_at)}: {summary}"
     text = ": ".join(dict.fromkeys((summary, annotations.get("description", summary))))
     step = annotations.get("next_command") or annotations.get("next")
-    return f"{alert.cluster}: {alert.severity}: {text}" + (f". Next: {step}" if step else "")
+    return f"{alert.cluster}: {SEVERITY_WORDS[alert.severity]}: {text}" + (f". Next: {step}" if step else "")
 
 
 def print_alert(alert: Alert, *, as_json: bool) -> None:

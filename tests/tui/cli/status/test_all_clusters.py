@@ -128,7 +128,7 @@ def test_unhealthy_cluster_is_listed_first_and_sets_the_exit_code(tmp_path: Path
     _, first, second, _ = done.stdout.splitlines()
     assert (done.returncode, first.split()[:3], second.split()[:3]) == (
         1,
-        ["b", "-", "red"],
+        ["b", "-", "critical"],
         ["a", "-", "partly"],
     )
     assert "unknown: " in second
@@ -190,7 +190,7 @@ def test_row_names_a_failed_broker_while_the_state_and_the_json_follow_the_worst
     cluster = status_all.ProfileStatus(SimpleNamespace(name="prod", environment=None))
     cluster.record_result(SimpleNamespace(snapshot=ClusterSnapshot(), wrong=problems))
     row = status_all._status_row(cluster)
-    assert row[2] == "red"
+    assert row[2] == "critical"
     assert row[-1].startswith("broker 4 is down")
     assert row[-1].endswith("; 1 more problem (1 critical)")
     assert status_all._profile_document(cluster)["worst"]["kind"] == "group-stuck"

@@ -19,9 +19,10 @@ from ktui.adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
+from ktui.adapters.watch.alerts.model import Alert
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.watch import command, runner
-from ktui.tui.cli.watch.output import alert_annotations
+from ktui.tui.cli.watch.output import alert_annotations, alert_line
 from ktui.tui.cli.watch.selection import WatchTarget
 from ktui.tui.profiles.config import config_path, read_config
 from tests.support.network.non_kafka_servers import closed_port
@@ -133,6 +134,19 @@ def test_config_rejects_an_alert_receiver_that_is_invalid_or_contains_an_inline_
     with pytest.raises(ConfigError, match=r"line 3: profiles\.a\.alerts: ") as raised:
         read_config(tmp_path / "config.toml")
     assert "s3cret" not in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("severity", "word", "label"), [(Severity.RED, "critical", "red"), (Severity.AMBER, "warning", "amber")]
+)
+def test_printed_alert_names_its_severity_in_everyday_english_and_keeps_its_label(
+    severity: Severity, word: str, label: str
+) -> None:
+    alert = Alert(
+        "prod", "broker-missing:3", "broker-missing", severity, 0.0, {"summary": "broker 3 is down"}
+    )
+    assert alert_line(alert) == f"prod: {word}: broker 3 is down"
+    assert alert.labels["severity"] == label
 
 
 def test_alert_annotations_have_summary_impact_and_next_step() -> None:
