@@ -13,8 +13,10 @@ from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.root import command_line
 from tools.command_tree import commands, help_paragraphs, option_texts, own_options
 from tools.commands_page import commands_markdown
+from tools.configuration_page import with_variables
 from tools.metrics_page import with_metrics
 from tools.permissions_page import permissions_markdown
+from tools.records_page import with_frameworks
 
 PAGE: Final = Path(__file__).resolve().parents[1] / "docs" / "ktui.1"
 REFERENCE: Final = PAGE.with_name("reference")
@@ -128,11 +130,15 @@ def page() -> str:
 def generated() -> dict[Path, str]:
     """Return the text that each generated page should have."""
     metrics = REFERENCE / "metrics.md"
+    configuration = REFERENCE / "configuration.md"
+    records = REFERENCE / "records.md"
     return {
         PAGE: page(),
         REFERENCE / "commands.md": commands_markdown(),
         REFERENCE / "permissions.md": permissions_markdown(),
         metrics: with_metrics(metrics.read_text()),
+        configuration: with_variables(configuration.read_text()),
+        records: with_frameworks(records.read_text()),
     }
 
 
