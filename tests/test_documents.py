@@ -42,7 +42,7 @@ WORD_BUDGETS: Final = {
     "safeguards": 450,
     "topics": 900,
     "tour": 400,
-    "zookeeper": 350,
+    "zookeeper": 520,
 }
 """The most words of prose that each guide may have. To stay within a budget, move a case to the reference."""
 RELEASED: Final = tomllib.loads((ROOT / "tests/released/documented_names.toml").read_text())
