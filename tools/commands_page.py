@@ -1,7 +1,8 @@
 """Generates `docs/reference/commands.md` from the help of the command line."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import groupby
 from typing import Final
 
@@ -25,6 +26,12 @@ _CONSOLE: Final = """\
 Without a command, ktui opens the [console](../guide/console.md). The connection options among these
 also apply to every command that connects, before or after its name.
 """
+_COMMON: Final = """\
+## Common options
+
+Many commands have these options. Each command below names those that it accepts.
+"""
+_MIN_COMMON_USES: Final = 10
 
 
 def commands_markdown() -> str:
@@ -32,10 +39,23 @@ def commands_markdown() -> str:
     root = command_line()
     context = click.Context(root, info_name="ktui")
     contexts = sorted((inner for inner, _ in commands(context, root)), key=command_path)
-    lines = [_INTRODUCTION, *_index(contexts), _CONSOLE, *_option_table(context, root.get_params(context))]
+    common = _common_options(contexts)
+    lines = [_INTRODUCTION, *_index(contexts)]
+    lines += [_CONSOLE, *_option_table(option_texts(context, root.get_params(context)))]
+    lines += [_COMMON, *_option_table(sorted(common.items()))]
     for inner in contexts:
-        lines += _section(inner)
+        lines += _section(inner, common)
     return "\n".join(lines)
+
+
+def _common_options(contexts: Iterable[click.Context]) -> dict[str, str]:
+    """Return the usual description of each option that many commands describe in the same words."""
+    uses = Counter(option for context in contexts for option in option_texts(context, own_options(context)))
+    common: dict[str, str] = {}
+    for (names, text), count in uses.most_common():
+        if count >= _MIN_COMMON_USES:
+            common.setdefault(names, text)
+    return common
 
 
 def _index(contexts: Iterable[click.Context]) -> Iterator[str]:
@@ -47,18 +67,21 @@ def _index(contexts: Iterable[click.Context]) -> Iterator[str]:
     yield ""
 
 
-def _section(context: click.Context) -> Iterator[str]:
+def _section(context: click.Context, common: Mapping[str, str]) -> Iterator[str]:
     """Yield a command's usage, help, own options and examples."""
     usage = " ".join(context.command.collect_usage_pieces(context))
     yield f"## {context.command_path}\n"
     yield f"`{context.command_path} {usage}`\n"
     yield from (f"{_escaped(paragraph)}\n" for paragraph in help_paragraphs(context.command.help or ""))
-    yield from _option_table(context, own_options(context))
+    options = list(option_texts(context, own_options(context)))
+    yield from _option_table(option for option in options if option not in common.items())
+    if shared := [f"`{names}`" for names, text in options if common.get(names) == text]:
+        yield f"[Common options](#common-options): {', '.join(shared)}\n"
     yield from ("```sh", *example_lines(command_path(context)), "```\n")
 
 
-def _option_table(context: click.Context, parameters: Iterable[click.Parameter]) -> Iterator[str]:
-    rows = [(f"`{names}`", _escaped(text)) for names, text in option_texts(context, parameters)]
+def _option_table(options: Iterable[tuple[str, str]]) -> Iterator[str]:
+    rows = [(f"`{names}`", _escaped(text)) for names, text in options]
     if rows:
         yield from ("| Option | Description |", "|---|---|")
         yield from ("| " + " | ".join(cell.replace("|", "\\|") for cell in row) + " |" for row in rows)
