@@ -633,7 +633,7 @@ class ChangeExecutor:
         for refusal in self._guard_for(plan.cluster_id).harm_refusals(measured):
             raise refusal.as_error()
         for harm in unconfirmed_harms(measured, plan.harms):
-            raise outdated_plan_error(f"a harm has appeared. {harm.message.rstrip('.')}")
+            raise outdated_plan_error(f"a new risk has appeared. {harm.message.rstrip('.')}")
 
     async def _recheck(self, plan: ChangePlan) -> None:
         operation = operation_for(plan.change)

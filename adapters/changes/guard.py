@@ -132,7 +132,7 @@ class ChangeGuard:
         """Return a refusal if one of the harms reaches a protected topic."""
         for name in (name for harm in harms for name in harm.topics):
             if (pattern := self.protecting_pattern(name)) is not None:
-                text = f"This change would harm {name}, which is {self._protection(pattern)}"
+                text = f"This risky change would affect {name}, which is {self._protection(pattern)}"
                 return (GuardRefusal(GuardName.PROTECTED, f"{text} Nothing was changed."),)
         return ()
 

@@ -1,5 +1,7 @@
 """The losses that a plan predicts, and the confirmation that they require.
 
+Users read "risk" or "risky change". Only the code and the JSON field `harms` say "harm".
+
 A warning informs the user. A harm stops the change until the user confirms it. A check has three results: a `Harm`,
 `HARMLESS` or `Unmeasured`. Only evidence shows that a change is harmless, so a check reads with `read_evidence`, and
 turns an `Unread` into `Unmeasured`. It first tries other evidence that the principal may read, because a needless
@@ -18,7 +20,7 @@ from ktui.frozen import frozen
 
 HARM_CONFIRM_OPTION: Final = (
     "TEXT",
-    "Accept a predicted harm without a prompt, by repeating the text that ktui asks for.",
+    "Confirm a risky change without a prompt, by repeating the text that ktui asks for.",
 )
 """The `Operation.confirm_option` of a change that needs no confirmation unless it causes harm."""
 

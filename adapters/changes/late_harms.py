@@ -33,7 +33,7 @@ class LateHarms:
         if confirmation.rejection_reason(typed) is not None:
             raise GuardError(
                 GuardName.NAME,
-                "Stopped, because the harm was not confirmed. To accept it, add "
+                "Stopped, because the risk was not confirmed. To accept it, add "
                 f"--confirm {shlex.quote(confirmation.expected)}.",
             )
         intent = replace(self.intent, harms=(*self.intent.harms, *new))

@@ -65,7 +65,7 @@ class Real:
         ran = self.ktui(*words)
         assert ran.returncode == code, ran.stdout + ran.stderr
         error_lines = [
-            line for line in ran.stderr.splitlines() if not line.startswith(("ktui: note:", "ktui: harm:"))
+            line for line in ran.stderr.splitlines() if not line.startswith(("ktui: note:", "ktui: risk:"))
         ]
         assert len(error_lines) == 1, ran.stderr
         return error_lines[0]

@@ -257,14 +257,14 @@ def test_last_eligible_leader_is_not_unregistered_by_its_id_alone(outage: Outage
     harm = refused_harm(outage.real, "broker", "unregister", "3", "--confirm", "3")
     assert f"{outage.topic}-0" in harm
     assert "3 and lose eligible leader" in harm
-    assert "harm:" not in outage.real.ktui("broker", "unregister", "2", "--dry-run").stderr
+    assert "risk:" not in outage.real.ktui("broker", "unregister", "2", "--dry-run").stderr
     outage.recover()
 
 
 def refused_harm(real: Real, *words: str) -> str:
     ran = real.ktui(*words)
     assert ran.returncode == GUARD_EXIT, ran.stderr
-    return ran.stderr.partition("harm:")[2]
+    return ran.stderr.partition("risk:")[2]
 
 
 def test_cancellation_that_stops_writes_needs_the_topic_name(outage: Outage) -> None:

@@ -13,7 +13,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     ),
     "status": (
         "ktui status -b broker1:9092",
-        "# Include consumer groups, and fail on any critical problem",
+        "# Also check consumer groups",
         "ktui status --groups -p prod",
         "# Check every cluster in config.toml",
         "ktui status --all-profiles",

@@ -198,7 +198,7 @@ class ChangeDialog(ConfirmName):
         if plan.harms:
             self._typed_text = plan.confirmation.expected
             wanted = _EXPECTED_INPUT[plan.confirmation.kind]
-            self.require(safe(self._typed_text), f"To accept the harm, type {wanted}:", wanted)
+            self.require(safe(self._typed_text), f"To accept the risk, type {wanted}:", wanted)
         self.query_one("#box").border_subtitle = self._key_hints(plan)
         self.set_body(for_console(self.format_plan(plan), self._state.key))
         if plan.refusals:

@@ -68,7 +68,7 @@ def objection_lines(plan: ChangePlan) -> Iterator[Line]:
     for refusal in plan.refusals:
         yield (TextRun(f"✕ {_console_text(refusal.message, plan)}", Tone.BAD),)
     for harm in plan.harms:
-        yield (TextRun(f"▲ Harm: {_console_text(harm.message, plan)}", Tone.BAD),)
+        yield (TextRun(f"▲ Risk: {_console_text(harm.message, plan)}", Tone.BAD),)
 
 
 def is_successful(outcome: ChangeOutcome) -> bool:

@@ -356,7 +356,7 @@ def _superseded_notes(choice: SendBackSelection) -> Iterator[str]:
     if choice.superseded:
         yield f"Skipped to keep newer values: {plan_text.format_superseded(choice.superseded)}."
     for harm in choice.harms_of_skipped:
-        yield f"Sending the skipped dead letters may do another harm. {harm.message}"
+        yield f"Sending the skipped dead letters has another risk. {harm.message}"
 
 
 async def _select_dead_letters(

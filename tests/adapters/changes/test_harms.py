@@ -117,7 +117,7 @@ def test_changed_count_does_not_outdate_the_confirmation(stage):
 def test_harm_to_a_protected_topic_cannot_be_confirmed(stage, is_planned):
     inherited = [replace(LOSS, topics=("orders", "payments"))]
     stage.harms = inherited if is_planned else [LOSS]
-    with pytest.raises(GuardError, match="would harm payments") as refused:
+    with pytest.raises(GuardError, match="risky change would affect payments") as refused:
         stage.run(CREATE, "new", then=inherited, is_reviewed=not is_planned)
     assert refused.value.guard == GuardName.PROTECTED
 

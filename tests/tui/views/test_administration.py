@@ -360,7 +360,7 @@ async def test_configs_of_several_marked_topics_are_changed_in_a_single_request(
         await ui.press("ctrl+s")
         await ui.until(lambda: "payments   retention.ms   1s (topic) → 5s" in ui.text)
         assert "orders   retention.ms   7d (default) → 5s" in ui.text
-        assert "Harm: Records in orders will be permanently deleted" in ui.text
+        assert "Risk: Records in orders will be permanently deleted" in ui.text
         await ui.type("yes")
         await ui.press("enter")
         assert "Nothing was changed. Type the full phrase to confirm." in ui.text

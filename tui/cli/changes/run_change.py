@@ -29,7 +29,7 @@ from ktui.tui.text.sanitise import safe
 lazy from ktui.adapters.changes.executor import ChangeExecutor
 
 _DRY_RUN_NOTE = "note: nothing was changed, because this is a dry run."
-_UNCONFIRMED_HARM = "Nothing was changed, because the harm was not confirmed."
+_UNCONFIRMED_HARM = "Nothing was changed, because the risk was not confirmed."
 _SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
 
 
@@ -166,7 +166,7 @@ def print_harms(plan: ChangePlan) -> None:
 
 
 def harm_line(harm: Harm) -> str:
-    return f"harm: {safe(harm.message)}"
+    return f"risk: {safe(harm.message)}"
 
 
 def _print_harms_to_confirm(plan: ChangePlan) -> None:

@@ -57,8 +57,10 @@ dlq.add_command(
             click.Option(
                 ["--confirm", CONFIRMED],
                 metavar="PHRASE",
-                help="Also send the records whose key has a newer value in a compacted topic, with the phrase "
-                "'TOPIC and replace newer values'.",
+                help="Confirm a risky run without a prompt. Pass TOPIC for an expired timestamp or a guessed "
+                "partition, 'TOPIC and duplicate records' if someone else has sent the dead letters, or "
+                "'TOPIC and replace newer values' to also send those whose key has a newer value in a compacted "
+                "topic. A dry run prints the phrase that it needs.",
             ),
             click.Option(["--json", "as_json"], is_flag=True, help="Print the result as JSON."),
         ),

@@ -78,7 +78,7 @@ def _next_step(plan: ChangePlan) -> str:
     if not _selection(plan).record_ids:
         return "no dead letter would be sent."
     if plan.harms:
-        return f"to accept the harm and send the records, run: {safe(plan.command)}"
+        return f"to accept the risk and send the records, run: {safe(plan.command)}"
     return "add --execute to send the records."
 
 

@@ -85,8 +85,8 @@ class _DoctorCommand(CliCommand):
 @click.option(
     "--retry-zookeeper",
     is_flag=True,
-    help="Resume requests that need ZooKeeper, which are withheld while it seems down. Use this option only when "
-    "ZooKeeper is up. Otherwise, each retry can block another thread on every broker.",
+    help="Resume the requests that were withheld while ZooKeeper seemed down. If it is still down, each retry can "
+    "block a thread on every broker.",
 )
 @connection_options
 def doctor(target: ConnectionConfig, *, bundle: Path | None, retry_zookeeper: bool = False) -> None:

@@ -140,7 +140,7 @@ reset = ChangeCommand(
             ["--confirm", CONFIRMED],
             metavar="GROUP",
             multiple=True,
-            help="Accept a predicted harm to this group without a prompt (repeatable).",
+            help="Confirm a risky reset without a prompt, by repeating the group name (once per group).",
         ),
     ),
 )

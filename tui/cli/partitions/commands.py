@@ -101,7 +101,7 @@ def _list_partitions(
 
 
 def _confirm_option() -> click.Option:
-    text = "Accept a predicted harm without a prompt, by repeating the text that ktui asks for."
+    text = "Confirm a risky change without a prompt, by repeating the text that ktui asks for."
     return click.Option(["--confirm", CONFIRMED], metavar="TEXT", help=text)
 
 

@@ -34,7 +34,7 @@ produce = ChangeCommand(
         click.Option(
             ["--confirm", CONFIRMED],
             metavar="TOPIC",
-            help="Accept harms in the input, such as expired timestamps, without a prompt.",
+            help="Confirm risky input, such as expired timestamps, without a prompt.",
         )
     ],
 )

@@ -326,7 +326,8 @@ def back_up_topic(target: ConnectionConfig, **given: Any) -> None:
     """Save a topic's records, configs and group offsets to a new file.
 
     Nothing in the cluster is changed. Exits 2 if records or groups may be missing from the file, for example
-    because an open transaction held back other records for longer than --timeout.
+    because an open transaction held back other records for longer than --timeout, or if the request for the
+    configs fails. Without DescribeConfigs, the file has no configs, and the command exits 0 with a note.
     """
     run_backup_command(require_address(target), given)
 
@@ -408,7 +409,7 @@ create_topic = _CreateCommand(
             ["--confirm", CONFIRMED],
             multiple=True,
             metavar="NAME",
-            help="Accept a predicted harm without a prompt, by repeating the topic name (once per topic).",
+            help="Confirm a risky config without a prompt, by repeating the topic name (once per topic).",
         ),
     ),
 )

@@ -47,7 +47,7 @@ class UpgradeView(DetailedTableView):
         "Check if the cluster is ready to migrate to KRaft or to upgrade.",
         (
             ("STEP", "the step, or the step before which to resolve a finding"),
-            ("blocker", "the step would fail or do harm"),
+            ("blocker", "the step would fail or cause damage"),
             ("unknown", "a check could not run, so it has not passed"),
             ("manual", "ktui cannot see this, so check it yourself"),
         ),

@@ -216,7 +216,7 @@ async def test_first_write_during_the_prompt_outdates_the_plan(cluster, executor
     plan = as_reviewed(await executor.plan(create("app Read Topic empty")))
     assert (plan.harms, plan.warnings) == ((), ())
     cluster.topics["empty"][0].append_at(1000)
-    with pytest.raises(GuardError, match="a harm has appeared"):
+    with pytest.raises(GuardError, match="a new risk has appeared"):
         await executor.apply(plan, typed="yes")
 
 

@@ -188,7 +188,7 @@ async def test_commits_that_become_regular_during_the_review_stop_the_reset(exec
     committed((1,))
     plan = await executor.plan(EARLIEST)
     committed((11, 6, 1))
-    with pytest.raises(GuardError, match="a harm has appeared"):
+    with pytest.raises(GuardError, match="a new risk has appeared"):
         await executor.apply(as_reviewed(plan), typed="yes")
 
 

@@ -64,7 +64,7 @@ async def kinds(executor, change) -> list[HarmKind]:
 
 async def assert_outdated(executor, plan) -> None:
     assert not plan.harms
-    with pytest.raises(GuardError, match="a harm has appeared"):
+    with pytest.raises(GuardError, match="a new risk has appeared"):
         await executor.apply(as_reviewed(plan), typed=plan.confirmation.expected)
 
 

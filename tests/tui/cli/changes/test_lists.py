@@ -278,7 +278,7 @@ async def test_commits_after_the_plan_are_found_behind_the_remembered_log(kafka,
             append_commit(log, "b", ORDERS, 5, int(time.time() * 1000) - age_ms)
 
     after_planning(monkeypatch, changing, commit_regularly)
-    with pytest.raises(GuardError, match=r"a harm has appeared\. b has no members, but commits"):
+    with pytest.raises(GuardError, match=r"a new risk has appeared\. b has no members, but commits"):
         await reset("ab")
     assert outcomes(paths) == {"a": "done", "b": "refused by a guard"}
 

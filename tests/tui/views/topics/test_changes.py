@@ -224,7 +224,7 @@ async def test_form_creates_no_topic_until_a_doubtful_number_has_a_unit(
         configs = ui.app.screen.query_one(LinesInput)
         configs.text = "segment.ms=7"
         await ui.press("ctrl+s")
-        await ui.until(lambda: "To accept the harm" in ui.text)
+        await ui.until(lambda: "To accept the risk" in ui.text)
         await ui.press("escape")
         await ui.until(lambda: "Create a topic like" in ui.text)
         assert not kafka.changes
@@ -244,8 +244,8 @@ async def test_topic_with_a_harm_is_created_once_its_name_is_typed(
         await ui.type("fresh")
         ui.app.screen.query_one(LinesInput).text = "segment.ms=7"
         await ui.press("ctrl+s")
-        await ui.until(lambda: "To accept the harm" in ui.text)
-        assert "Harm: Each partition of fresh" in ui.text
+        await ui.until(lambda: "To accept the risk" in ui.text)
+        assert "Risk: Each partition of fresh" in ui.text
         await ui.press("enter")
         assert not kafka.changes
         await ui.type("fresh")
