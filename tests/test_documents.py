@@ -14,7 +14,6 @@ import pytest
 
 from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
-from ktui.adapters.watch.alerts.causes import PENDING_PERIODS_S
 from ktui.tui.actions.commands import COMMANDS
 from ktui.tui.cells.lag_cells import NO_MEMBERS, STATUS_WORDS
 from ktui.tui.cli.root import command_line
@@ -176,14 +175,6 @@ def test_the_examples_in_docstrings_run() -> None:
     assert [module.__name__ for module in modules if doctest.testmod(module, verbose=False).failed] == []
 
 
-def test_the_key_reference_lists_every_key_and_every_unbound_command() -> None:
-    quoted = re.findall(r"`([^`]+)`", (REFERENCE / "keys.md").read_text().replace(r"\|", "|"))
-    documented = {word.replace("ctrl+", "^") for text in quoted for word in text.split()} | set("12345678")
-    keys = {command.key_text for command in COMMANDS if command.keys}
-    words = {f":{command.aliases[0]}" for command in COMMANDS if not command.keys and command.aliases}
-    assert sorted((keys | words) - documented) == []
-
-
 @pytest.mark.slow
 def test_the_generated_pages_are_up_to_date() -> None:
     outdated = [path.name for path, text in manual.generated().items() if path.read_text() != text]
@@ -208,12 +199,9 @@ def test_every_page_that_the_code_names_exists() -> None:
     assert [page for page in sorted(named) if not (ROOT / page).exists()] == []
 
 
-def test_the_problem_reference_has_every_kind_with_its_pending_period() -> None:
+def test_the_problem_reference_explains_every_kind() -> None:
     table = (REFERENCE / "problems.md").read_text().split("\n## Problem kinds\n")[1].split("\n#")[0]
-    rows = re.findall(r"^\| `([a-z-]+)`[^|]*\|[^|]*\| (?:Note|(\d+) (s|min|h)) \|", table, re.MULTILINE)
-    seconds = {"s": 1, "min": 60, "h": 3_600}
-    documented = {kind: int(count) * seconds[unit] if unit else None for kind, count, unit in rows}
-    assert documented == {kind.value: PENDING_PERIODS_S.get(kind) for kind in ProblemKind}
+    assert set(re.findall(r"^\| `([a-z-]+)`", table, re.MULTILINE)) == set(ProblemKind)
 
 
 def test_the_reference_names_every_partitioner_that_ktui_can_report() -> None:

@@ -14,8 +14,12 @@ from ktui.tui.cli.root import command_line
 from tools.command_tree import commands, help_paragraphs, option_texts, own_options
 from tools.commands_page import commands_markdown
 from tools.configuration_page import with_variables
+from tools.findings_page import with_blockers
+from tools.keys_page import with_keys
+from tools.limits_page import with_limits
 from tools.metrics_page import with_metrics
 from tools.permissions_page import permissions_markdown
+from tools.problems_page import with_pending_periods
 from tools.records_page import with_frameworks
 
 PAGE: Final = Path(__file__).resolve().parents[1] / "docs" / "ktui.1"
@@ -129,16 +133,20 @@ def page() -> str:
 
 def generated() -> dict[Path, str]:
     """Return the text that each generated page should have."""
-    metrics = REFERENCE / "metrics.md"
-    configuration = REFERENCE / "configuration.md"
-    records = REFERENCE / "records.md"
+    partly_generated = {
+        REFERENCE / "configuration.md": with_variables,
+        REFERENCE / "findings.md": with_blockers,
+        REFERENCE / "keys.md": with_keys,
+        REFERENCE / "limits.md": with_limits,
+        REFERENCE / "metrics.md": with_metrics,
+        REFERENCE / "problems.md": with_pending_periods,
+        REFERENCE / "records.md": with_frameworks,
+    }
     return {
         PAGE: page(),
         REFERENCE / "commands.md": commands_markdown(),
         REFERENCE / "permissions.md": permissions_markdown(),
-        metrics: with_metrics(metrics.read_text()),
-        configuration: with_variables(configuration.read_text()),
-        records: with_frameworks(records.read_text()),
+        **{path: with_tables(path.read_text()) for path, with_tables in partly_generated.items()},
     }
 
 
