@@ -74,6 +74,7 @@ def test_rolling_restart_script_from_the_manual_causes_no_rejected_writes(five: 
     ran = run(five, loop, (2, 1))
     assert pids(five) == processes, "the loop must stop before an outage"
     assert ran.stdout.startswith("broker 2: no, causes outage")
+    assert ran.returncode == 1, "a loop that gives up must not report success"
     # Accept the outage of `alone`, to compare it with the prediction.
     loop = loop.replace("--margin", "--accept-outage alone --margin")
 
