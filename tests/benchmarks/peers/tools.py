@@ -21,6 +21,8 @@ from tests.support.programs.terminal import ROOT
 
 PEERS_DIR: Final = ROOT / ".peers"
 KASKADE: Final = "5.1.0"
+KASKADE_PYTHON: Final = "3.14"
+"""The newest Python that this kaskade supports."""
 KAFUI: Final = "github.com/Benny93/kafui"
 INSTALL_S: Final = 600
 _TOOLS_JAR: Final = LockedJar(
@@ -66,10 +68,12 @@ def kaskade(log: Callable[[str], None]) -> Tool:
     directory = PEERS_DIR / f"kaskade-{KASKADE}"
     program = directory / "bin" / "kaskade"
     if not program.exists():
+        if (python := shutil.which(f"python{KASKADE_PYTHON}")) is None:
+            raise ToolUnavailable(f"it needs python{KASKADE_PYTHON}, which is not on PATH")
         log(f"installing kaskade {KASKADE}")
-        _run([sys.executable, "-m", "venv", "--clear", str(directory)])
+        _run([python, "-m", "venv", "--clear", str(directory)])
         _run([str(directory / "bin" / "python"), "-m", "pip", "install", "--quiet", f"kaskade=={KASKADE}"])
-    return Tool("kaskade", KASKADE, (str(program),))
+    return Tool("kaskade", f"{KASKADE} (on Python {KASKADE_PYTHON})", (str(program),))
 
 
 def _kafui(log: Callable[[str], None]) -> Tool:
