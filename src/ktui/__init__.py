@@ -3,4 +3,4 @@
 The intended interfaces are the command line, its JSON output and the stored files. All Python names are internal.
 """
 
-__version__ = "0.8.0"
+__version__ = "0.9.0"
