@@ -37,6 +37,7 @@ type OnListed = Callable[[Link, int, Sequence[GroupListing]], Awaitable[None]]
 _TIMED_OUT: Final = "no response in time"
 _DEFAULT_PARTITION_COUNT: Final = 50
 """Kafka's default for `offsets.topic.num.partitions`, which is assumed if the topic may not be described."""
+_MAY_YET_LOAD: Final = frozenset({Probe.LOADING, Probe.NOT_COORDINATOR, Probe.FAILED})
 _SETTLED: Final[WeakKeyDictionary[object, tuple[Coverage, frozenset[str]]]] = WeakKeyDictionary()
 """For each pool, the names that polls need not probe again until a leader of `__consumer_offsets` changes."""
 
@@ -140,12 +141,17 @@ class GroupDirectory:
         coverage = Coverage() if self._coverage is None else self._coverage
         groups: dict[str, GroupListing] = {}
         probes: defaultdict[str, set[Probe]] = defaultdict(set)
+        loaded: set[str] = set()
         for broker in filter(self._responses.__contains__, self._brokers):
+            # A stale broker still holds its former partitions, without the groups that are newer.
+            is_current = not self._client.is_stale(broker)
             for group in self._responses[broker].groups:
                 if group.name not in groups or coverage.leader_of(group.name) == broker:
                     groups[group.name] = group
             for name, probe in self._responses[broker].probes.items():
                 probes[name].add(probe)
+                if is_current and probe is Probe.LOADED:
+                    loaded.add(name)
         # Before the topic exists, every broker responds with NOT_COORDINATOR, and none has a group.
         has_topic = bool(coverage.partition_count or groups) or any(
             seen & {Probe.LOADED, Probe.LOADING} for seen in probes.values()
@@ -154,13 +160,13 @@ class GroupDirectory:
         def is_unloaded(name: str) -> bool:
             leader = coverage.leader_of(name)
             has_failed = bool(self._errors) if leader is None else leader in self._errors
-            return has_topic and not has_failed and probes[name] <= {Probe.LOADING, Probe.NOT_COORDINATOR}
+            return has_topic and not has_failed and probes[name] <= _MAY_YET_LOAD
 
         return ListedGroups(
             dict(sorted(groups.items())),
             dict(self._errors),
             coverage,
-            loaded=frozenset(name for name, seen in probes.items() if Probe.LOADED in seen),
+            loaded=frozenset(loaded),
             unloaded=frozenset(filter(is_unloaded, probes)),
         )
 

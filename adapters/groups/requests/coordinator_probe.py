@@ -24,8 +24,10 @@ class Probe(Enum):
     LOADED = auto()
     LOADING = auto()
     NOT_COORDINATOR = auto()
+    FAILED = auto()
+    """The broker has returned an unexpected error, which may be gone on the next attempt."""
     INCONCLUSIVE = auto()
-    """The request was denied, is not supported, or failed for another reason."""
+    """The probe is denied or not supported, so another attempt would show no more."""
 
 
 _BY_CODE: Final[dict[int | None, Probe]] = {
@@ -35,6 +37,14 @@ _BY_CODE: Final[dict[int | None, Probe]] = {
     ErrorCode.COORDINATOR_NOT_AVAILABLE: Probe.NOT_COORDINATOR,
     ErrorCode.NOT_COORDINATOR: Probe.NOT_COORDINATOR,
 }
+_REFUSALS: Final = frozenset(
+    {
+        ErrorCode.GROUP_AUTHORIZATION_FAILED,
+        ErrorCode.INVALID_GROUP_ID,
+        ErrorCode.INVALID_REQUEST,
+        ErrorCode.UNSUPPORTED_VERSION,
+    }
+)
 
 
 async def probe_groups(link: Link, names: Sequence[str]) -> dict[str, Probe]:
@@ -43,7 +53,13 @@ async def probe_groups(link: Link, names: Sequence[str]) -> dict[str, Probe]:
         codes = await _request_codes(link, names) if names else {}
     except NotSupportedError:
         codes = {}
-    return {name: _BY_CODE.get(codes.get(name), Probe.INCONCLUSIVE) for name in names}
+    return {name: _interpret(codes.get(name)) for name in names}
+
+
+def _interpret(code: int | None) -> Probe:
+    if code is None or code in _REFUSALS:
+        return Probe.INCONCLUSIVE
+    return _BY_CODE.get(code, Probe.FAILED)
 
 
 async def may_probe(link: Link, name: str) -> bool:

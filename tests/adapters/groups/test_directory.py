@@ -163,6 +163,31 @@ async def test_unsupported_probe_is_no_gap(cluster: SimulatedCluster, read: Read
     assert (list(listed.groups), listed.gaps) == ([OTHER], ())
 
 
+async def test_probe_that_fails_unexpectedly_does_not_prove_absence(cluster: SimulatedCluster) -> None:
+    cluster.unload(GROUP)
+    cluster.reject(ApiKey.DESCRIBE_GROUPS, ErrorCode.UNKNOWN_SERVER_ERROR)
+    assert (await directory(cluster, SHORT_S).find([GROUP])).why_unavailable(GROUP)
+
+
+async def test_absence_is_proven_once_a_failed_probe_succeeds(cluster: SimulatedCluster) -> None:
+    cluster.reject_next(ApiKey.DESCRIBE_GROUPS, ErrorCode.UNKNOWN_SERVER_ERROR)
+    listed = await directory(cluster).find(["typo"])
+    assert (listed.loaded, listed.gaps) == ({"typo"}, ())
+
+
+async def test_stale_former_coordinator_does_not_prove_absence(cluster: SimulatedCluster) -> None:
+    cluster.may_describe = lambda name: name != OFFSETS
+    offsets = cluster.groups.pop(GROUP)
+    cluster.load(GROUP, 1)
+    cluster.freeze(1)
+    cluster.pool.choice.stale.mark(cluster.pool.address_of(1), 1, None)
+    cluster.owners = {**(cluster.owners or {}), partition_of(GROUP, OFFSETS_PARTITIONS): 2}
+    cluster.groups[GROUP] = offsets
+    cluster.unreachable.add(2)
+    listed = await directory(cluster, SHORT_S).find([GROUP])
+    assert list(listed.possible_coordinators(GROUP)) == [2]
+
+
 async def test_poll_probes_again_only_after_a_leader_change(cluster: SimulatedCluster) -> None:
     await directory(cluster).read()
     cluster.log.clear()
