@@ -51,7 +51,7 @@ from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
 from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.named_topics import NamedTopicsPoller
-from ktui.adapters.polling.scope import LIVE, Scope
+from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER, Scope
 lazy from ktui.adapters.changes.executor import ChangeExecutor
 lazy from ktui.adapters.changes.log_level_timers import LogLevelTimers
 lazy from ktui.adapters.client.client import KafkaClient
@@ -521,7 +521,7 @@ class OpenCluster:
         """Return the snapshot marked as partial, with a fault for each part that was not read in time."""
         pending = dict(self._cluster.poll.pending_reads())
         zookeeper = self._cluster.zookeeper
-        if zookeeper is not None and zookeeper.last_error() is None and not zookeeper.has_read_members:
+        if zookeeper is not None and zookeeper.last_error() is None and not self._has_read(zookeeper):
             pending["ZooKeeper", "cluster"] = ""
         if self._cluster.poll.state.log.is_pending:
             pending["metadata log", "controllers"] = ""
@@ -623,7 +623,13 @@ class OpenCluster:
             return False
         if zookeeper is None or zookeeper.last_error() is not None:
             return is_loaded
-        return is_loaded and zookeeper.has_read_members and "zookeeper" in snapshot.sources
+        return is_loaded and self._has_read(zookeeper) and "zookeeper" in snapshot.sources
+
+    def _has_read(self, zookeeper: ZooKeeperSource) -> bool:
+        """Return whether ZooKeeper has reported what the command needs and the brokers cannot provide."""
+        # Metadata omits a topic as soon as its deletion is queued.
+        needs_deletions = self.poll_state.scope == WHOLE_CLUSTER
+        return zookeeper.has_read_members and (not needs_deletions or zookeeper.has_reported_deletions)
 
     def _has_only_zookeeper(self) -> bool:
         """Return whether ZooKeeper is reachable while the brokers are not."""

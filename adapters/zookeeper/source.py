@@ -142,6 +142,11 @@ class ZooKeeperSource:
         return self.session is not None and self._connection_failure_reason(self.session) is not None
 
     @property
+    def has_reported_deletions(self) -> bool:
+        """Whether the pending topic deletions have been reported, or there are none, or access was denied."""
+        return self._topics is not None and self._topics.has_reported_deletions
+
+    @property
     def is_deserted(self) -> bool:
         """Whether a KRaft controller has taken over, and no broker is registered any more."""
         return self._report is not None and self._report.reason(LEFT_ZOOKEEPER[0]) is not None

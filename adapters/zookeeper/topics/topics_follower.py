@@ -134,6 +134,7 @@ class TopicsFollower:
         self._wake = asyncio.Event()
         self._stale_lists: set[str] = set()
         self._deleting: set[str] = set()
+        self._began_without_deletions = False
         self._changed = ChangedTopics()
         self._changes_read_at = -math.inf
         self._is_behind = False
@@ -151,6 +152,11 @@ class TopicsFollower:
         """The cluster ID, which is read before anything is reported, or None if it cannot be read."""
         self._cluster_id_node: tuple[int, bytes] | None = None
         """The czxid and data of `/cluster/id`, which identify this incarnation of the cluster."""
+
+    @property
+    def has_reported_deletions(self) -> bool:
+        """Whether the deletions that were pending at the start, if any, have been reported."""
+        return self._began_without_deletions or self.whole.is_set()
 
     def path_changed(self, path: str) -> None:
         """Schedule a read if the watch that fired concerns topics, partition states or pending deletions."""
@@ -180,6 +186,9 @@ class TopicsFollower:
     async def follow(self, session: ZkSession) -> None:
         """Read all topics, then follow their changes. Raises NoResponseError when the connection breaks."""
         await self.read_cluster_id(session)
+        if not self.has_reported_deletions:  # Without any, a command need not wait for all topics.
+            pending = await self._list_children(session, DELETE_TOPICS, "deletions", watch=False)
+            self._began_without_deletions = not pending
         self._has_tree_watch = await session.watch_tree(TOPICS)
         self.refresh()
         pipeline = ReadPipeline(session)

@@ -26,9 +26,12 @@ from ktui.adapters.live.oneshot import OpenCluster, require_topics
 from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.live.state_publisher import StatePublisher
 from ktui.adapters.polling.poller import Poller
-from ktui.adapters.polling.scope import LIVE
+from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER, Scope
+from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.adapters.cluster.clusters import state
 from tests.adapters.polling.poll_states import NowherePool
+from tests.adapters.zookeeper.conftest import ENSEMBLE
+from tests.adapters.zookeeper.tree import FakeSession, Tree
 from tests.support.patience import PATIENCE_S
 
 AT = Stamp(SourceName.ZOOKEEPER, 1.0)
@@ -73,19 +76,17 @@ def open_fake_cluster(cluster: Any) -> OpenCluster:
     return OpenCluster(cluster, changed)
 
 
-async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -> None:
-    zookeeper = SlowZooKeeper()
-
+def open_with_zookeeper(zookeeper: Any, *others: Any, scope: Scope = LIVE) -> OpenCluster:
     async def nothing() -> None: ...
 
     state = SimpleNamespace(
-        is_mode_reported=True, log=SimpleNamespace(is_pending=False), scope=LIVE, mode=None
+        is_mode_reported=True, log=SimpleNamespace(is_pending=False), scope=scope, mode=None
     )
     settings = SimpleNamespace(has_failed=False)
     poll = SimpleNamespace(first_round=nothing, last_error=lambda: None, state=state, settings=settings)
     poll.controller = SimpleNamespace(foreign={})
     cluster: Any = SimpleNamespace(
-        sources=[zookeeper],
+        sources=[zookeeper, *others],
         zookeeper=zookeeper,
         zookeeper_in_use=zookeeper,
         poll=poll,
@@ -94,7 +95,11 @@ async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -
         close=nothing,
         last_error=lambda: None,
     )
-    opened = open_fake_cluster(cluster)
+    return open_fake_cluster(cluster)
+
+
+async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -> None:
+    opened = open_with_zookeeper(SlowZooKeeper())
     try:
         async with asyncio.timeout(PATIENCE_S):
             controller = (await opened.snapshot()).controller
@@ -102,6 +107,39 @@ async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -
         assert (controller.epoch, controller.source) == (7, "zookeeper")
     finally:
         await opened.close()
+
+
+class BrokersWithoutTopics:
+    """A source that reports no topics, like brokers whose only topic is queued for deletion."""
+
+    name = SourceName.POLL
+
+    async def run(self, sink: EventSink) -> None:
+        sink([TopicsReplaced(POLLED, [], [], is_complete=True)])
+        await asyncio.Event().wait()
+
+
+@pytest.mark.parametrize("pending", [["doomed"], []])
+async def test_snapshot_waits_for_the_topics_in_zookeeper_only_if_a_deletion_is_pending(
+    pending: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def watch_slowly(*_: object) -> bool:
+        await asyncio.sleep(2)
+        return False
+
+    monkeypatch.setattr(FakeSession, "watch_tree", watch_slowly)
+    tree = Tree()
+    tree.cluster()
+    tree.topic("doomed", [(3,)])
+    for name in pending:
+        tree.put(f"/admin/delete_topics/{name}")
+    zookeeper = ZooKeeperSource(ENSEMBLE, open_session=tree.open_session)
+    opened = open_with_zookeeper(zookeeper, BrokersWithoutTopics(), scope=WHOLE_CLUSTER)
+    try:
+        topics = (await opened.snapshot()).topics
+    finally:
+        await opened.close()
+    assert [(topic.name, topic.is_deleting) for topic in topics] == [(name, True) for name in pending]
 
 
 class SlowSettings:
