@@ -68,9 +68,10 @@ def name_topics(names: Sequence[str]) -> str:
 def _loss_harms(state: ConfigState, losses: Sequence[TopicLoss]) -> Iterator[Harm | Unmeasured]:
     if names := [loss.topic.name for loss in losses if loss.deleted]:
         sizes = [loss.deleted_bytes for loss in losses if loss.deleted_bytes is not None]
-        size = f" (about {format_size(sum(sizes))})" if len(sizes) == len(losses) else ""
+        size = f"about {format_size(sum(sizes))}" if len(sizes) == len(losses) else "size unknown"
+        bound = "up to " if any(loss.may_overcount for loss in losses) else ""
         records = counted(sum(loss.records for loss in losses), "record")
-        text = f"The new retention permanently deletes {records}{size} that the current one keeps"
+        text = f"The new retention permanently deletes {bound}{records} ({size}) that the current one keeps"
         yield _harm(state, f"{text}, in {name_topics(names)}.", names)
     if names := [loss.topic.name for loss in losses if loss.compacted]:
         records = counted(sum(loss.compacted for loss in losses), "record")

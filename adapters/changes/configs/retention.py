@@ -44,6 +44,8 @@ class TopicLoss:
     """The offsets by partition. Those beyond a size limit are estimated from the average record size."""
     deleted_bytes: int | None = 0
     """An estimate, or None if a partition's size is unknown."""
+    may_overcount: bool = False
+    """Whether `deleted` may include records that the old retention time deletes too, because its lookup failed."""
     compacted: int = 0
     """The number of records that compaction may replace."""
     uncounted: int = 0
@@ -81,6 +83,7 @@ async def count_losses(client: KafkaClient, reduced: Sequence[ReducedTopic]) -> 
         _first_kept(lookup, losing, old_ms), _read_sizes(client, unsized, leaders)
     )
     sizes = {**sizes, **other_sizes}
+    unread_old_starts = {key for key in losing if key[0] in old_ms} - old_starts.keys()
     losses = []
     for one in reduced:
         loss = TopicLoss(one.topic)
@@ -97,6 +100,7 @@ async def count_losses(client: KafkaClient, reduced: Sequence[ReducedTopic]) -> 
                     starts.get(key),
                 )
                 _add_partition(loss, key[1], one.reduction, log)
+                loss.may_overcount |= key[1] in loss.deleted and key in unread_old_starts
             elif key not in ranges:
                 loss.uncounted += 1
         if loss.deleted or loss.compacted or loss.uncounted:

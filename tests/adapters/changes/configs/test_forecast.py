@@ -101,6 +101,16 @@ async def test_harm_counts_the_records_that_only_the_new_retention_deletes(
     assert f"deletes {lost}" in text if lost else text == ""
 
 
+async def test_loss_is_an_upper_bound_if_the_lookup_for_the_old_retention_fails(cluster, harms):
+    def fail_old_retention(request):
+        times = [partition.timestamp for topic in request.topics for partition in topic.partitions]
+        if any(0 < at < time.time() * 1000 - 6 * DAY_MS for at in times):
+            raise NoResponseError("no response")
+
+    cluster.intercept(ApiKey.LIST_OFFSETS, fail_old_retention)
+    assert "deletes up to 20 records" in await harms(ORDERS, {"retention.ms": days(3)})
+
+
 @pytest.mark.parametrize(
     ("old", "sets", "is_warned"),
     [
@@ -225,7 +235,7 @@ async def test_higher_default_min_isr_may_harm_topics_that_acls_hide(cluster, ha
 async def test_shorter_time_is_measured_without_the_permission_to_read_sizes(cluster, harms):
     cluster.reject(ApiKey.DESCRIBE_LOG_DIRS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
     assert await harms(ORDERS, {"retention.ms": days(6)}) == ""
-    assert "deletes 10 records that" in await harms(ORDERS, {"retention.ms": days(3)})
+    assert "deletes 10 records (size unknown) that" in await harms(ORDERS, {"retention.ms": days(3)})
 
 
 async def test_offline_partition_makes_only_a_lower_retention_a_harm(cluster, harms):
