@@ -55,10 +55,6 @@ class SizeLimit:
                 f"{line_prefix(record.number)}a record of {size:,} bytes is too large{even}: {self.reason}"
             )
 
-    def too_large_error(self, number: int, what: str) -> RecordTooLargeError:
-        """Return the error for input that is too large. `what` is a phrase such as "a line of 2,000,000 bytes"."""
-        return RecordTooLargeError(f"{line_prefix(number)}{what} is too large: {self.reason}")
-
 
 def record_size_limit(
     topic: str, known: int | None, otherwise: int | None, *, is_transient: bool = False

@@ -20,6 +20,7 @@ from ktui.adapters.changes.operations.produce import Produce, ProduceProgress, s
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pipeline import MIN_ROUND_TRIP_S
+from ktui.adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.concurrency import in_background
 from ktui.adapters.common.errors import AdapterError, ConfigError
@@ -138,18 +139,13 @@ class InputRecords:
                 yield harms
 
     def _check_length(self, buffer: bytearray, line_number: int) -> None:
-        """Raise an error if the buffered line is already too long to become a record."""
-        limit = self.tally.limit
-        longest = (
-            MAX_LINE_BYTES
-            if limit is None
-            else min(MAX_LINE_BYTES, self.lines.max_line_bytes(limit.uncompressed_bytes))
-        )
-        if len(buffer) <= longest:
-            return
-        if limit is None or longest == MAX_LINE_BYTES:
+        """Raise ConfigError if the buffered line is beyond the input limit. The topic's limit is checked later."""
+        longest = MAX_LINE_BYTES
+        if (limit := self.tally.limit) is not None:
+            largest_record = max(limit.bytes, MAX_DECOMPRESSED_BYTES)
+            longest = min(longest, self.lines.max_line_bytes(largest_record))
+        if len(buffer) > longest:
             raise ConfigError(f"line {line_number} is longer than {longest:,} bytes")
-        raise limit.too_large_error(line_number, f"a line of more than {longest:,} bytes")
 
     def _start_read(self) -> asyncio.Future[bytes | Exception]:
         """Start reading the next chunk in a thread, and return a future for the data or the error."""

@@ -9,10 +9,11 @@ import pytest
 
 from ktui.adapters.changes.operations.produce import ProduceProgress
 from ktui.adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES
-from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
-from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, record_size_limit
+from ktui.adapters.records.writing.record_sizes import record_size_limit
+from ktui.tui.cli.exits import exit_code_for
 from ktui.tui.cli.records import produce
 from ktui.tui.cli.records.produce import build_line_parser
 from ktui.tui.cli.records.produce_runner import InputRecords
@@ -113,16 +114,14 @@ async def test_interrupted_produce_discards_a_truncated_last_input_line() -> Non
 
 
 @pytest.mark.slow
-async def test_produce_stops_reading_once_a_line_exceeds_the_record_size_limit() -> None:
+@pytest.mark.parametrize("max_message_bytes", [100, None])
+async def test_produce_stops_reading_an_endless_line_and_exits_2(max_message_bytes: int | None) -> None:
     pieces = iter([b"one\n", *[b"x" * (MAX_DECOMPRESSED_BYTES * 3 // 5)] * 9])
-    records = InputRecords(
-        TextLineParser(), lambda _: next(pieces), ProduceProgress(limit=record_size_limit("t", 100, 0))
-    )
-    with pytest.raises(
-        RecordTooLargeError,
-        match=r"^line 2: a line of more than 67,108,868 bytes is too large: t accepts at most 100 ",
-    ):
+    limit = record_size_limit("t", max_message_bytes, 100)
+    records = InputRecords(TextLineParser(), lambda _: next(pieces), ProduceProgress(limit=limit))
+    with pytest.raises(AdapterError, match=r"^line 2 is longer than 67,108,868 bytes$") as raised:
         await values(records)
+    assert exit_code_for(raised.value) == 2
     assert len([*pieces]) == 6  # One chunk is read ahead.
 
 
