@@ -66,12 +66,14 @@ async def _list_subjects(registry: SubjectRegistry) -> Sequence[str]:
 def intended_subjects(typed: str, names: Sequence[str]) -> list[str]:
     """Return the subjects of which a missing one is evidently a misspelling.
 
-    It lacks their `-value` or `-key`, differs only in case, or is one edit away. An edit of a digit does not count,
-    because `orders2-value` is a likely name for a new subject.
+    It differs only in case or is one edit away, and may also lack their `-value` or `-key`. An edit of a digit does
+    not count, because `orders2-value` is a likely name for a new subject.
     """
     suffixed = (f"{typed.lower()}-value", f"{typed.lower()}-key")
     of_topic = [name for wanted in suffixed for name in names if name.lower() == wanted]
-    return of_topic or [name for name in names if name != typed and _is_typo(typed.lower(), name.lower())][:2]
+    spellings = (typed.lower(), *suffixed)
+    near = (name for name in names if name != typed and any(_is_typo(one, name.lower()) for one in spellings))
+    return of_topic or list(near)[:2]
 
 
 def _is_typo(typed: str, name: str) -> bool:

@@ -12,7 +12,8 @@ def test_schema_is_not_called_compatible_if_nothing_was_compared(outcome: Schema
 
 
 @pytest.mark.parametrize(
-    "typed", ["orders", "order-value", "orderss-value", "odrers-value", "orders_value", "Orders-Value"]
+    "typed",
+    ["orders", "order", "order-value", "orderss-value", "odrers-value", "orders_value", "Orders-Value"],
 )
 def test_a_missing_suffix_or_one_edit_is_an_evident_typo(typed: str) -> None:
     assert intended_subjects(typed, ["orders-value", "refunds-value"]) == ["orders-value"]
