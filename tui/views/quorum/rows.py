@@ -317,10 +317,9 @@ def _controller_summary_lines(snapshot: ClusterSnapshot, times: TimeFormatter) -
         else:
             yield line("Controller  ", TextRun(safe(snapshot.controller_reason or "unknown"), Tone.BAD))
         return
-    epoch = UNKNOWN if controller.epoch is None else str(controller.epoch)
-    yield line(
-        "Controller  ", TextRun(f"{CONTROLLER_SYMBOL} {controller.id}", Tone.ACCENT), f"   epoch {epoch}"
-    )
+    # Brokers do not report the epoch of a ZooKeeper-mode controller.
+    epoch = "" if controller.epoch is None else f"   epoch {controller.epoch}"
+    yield line("Controller  ", TextRun(f"{CONTROLLER_SYMBOL} {controller.id}", Tone.ACCENT), epoch)
     yield line("Address     ", safe(controller.endpoint or UNKNOWN))
     if controller.since is not None:
         yield line("Since       ", times.full(controller.since))

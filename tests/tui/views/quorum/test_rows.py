@@ -71,6 +71,13 @@ def test_kraft_summary_shows_the_state_of_the_quorum_and_the_metadata_version() 
     )
 
 
+def test_quorum_summary_omits_the_epoch_that_brokers_do_not_report() -> None:
+    snapshot = zookeeper([])
+    assert snapshot.controller is not None
+    polled = replace(snapshot, controller=replace(snapshot.controller, epoch=None, source="metadata"))
+    assert texts(quorum.summary_lines(polled, UTC, NOW))[0] == "Controller  ◆ 2"
+
+
 def test_quorum_summary_on_zookeeper_shows_the_controller_read_from_the_znode() -> None:
     assert texts(quorum.summary_lines(zookeeper([]), UTC, NOW)) == [
         "Controller  ◆ 2   epoch 12",
