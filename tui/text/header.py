@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.connections.config import is_production
+from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.common.formats import counted
@@ -87,13 +88,21 @@ def header_segments(
     if around.rates is not EMPTY_RATES and not snapshot.sees_no_topic:
         total = f"{spaced_rate(split_produce_rate(around.rates).by_applications)} msg/s"
         parts.append(StatusSegment((TextRun(total, Tone.TITLE),), rank=4, grow_right=True))
-    age_now = around.age
-    if snapshot.is_unanswered or snapshot.listener_fault:  # Metadata alone is not enough for green.
-        age_now = tuple(TextRun(run.text, Tone.MUTED) if run.tone is Tone.GOOD else run for run in age_now)
+    age_now = _qualified_age(snapshot, around.age)
     is_live = details_outage and bool(age_now) and age_now[0].text == _LIVE
     dot = (lambda _: (TextRun(OK_SYMBOL, age_now[0].tone),)) if is_live else None
     parts.append(StatusSegment(age_now, grow_right=True, shorten=dot))
     return tuple(parts)
+
+
+def _qualified_age(snapshot: ClusterSnapshot, age_now: Line) -> Line:
+    """Return the data's age, without a claim of `live` that the state of the brokers contradicts."""
+    if snapshot.is_unanswered and snapshot.sources == (SourceName.POLL,):
+        # After an outage, the first response can arrive seconds before the poll that clears the fault.
+        return tuple(run for run in age_now if run.text != _LIVE)
+    if snapshot.is_unanswered or snapshot.listener_fault:  # Metadata alone is not enough for green.
+        return tuple(TextRun(run.text, Tone.MUTED) if run.tone is Tone.GOOD else run for run in age_now)
+    return age_now
 
 
 def _count_segment(count: Line, *, is_kept: bool, yields_to_name: bool) -> StatusSegment:

@@ -30,6 +30,12 @@ def shown(snapshot: ClusterSnapshot, width: int = 80, **around: object) -> str:
     return plain(arrange(header_segments(snapshot, surroundings), width)).rstrip()
 
 
+def test_header_is_live_without_brokers_only_if_another_source_has_the_metadata() -> None:
+    unanswered = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
+    assert "live" not in shown(unanswered, 160)
+    assert "live" in shown(replace(unanswered, sources=("poll", "zookeeper")), 160)
+
+
 def test_header_reports_all_brokers_unreachable_if_only_the_controllers_respond() -> None:
     unanswered = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
     line = shown(unanswered)
