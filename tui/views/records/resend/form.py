@@ -6,6 +6,7 @@ The fields are compact, to leave space for the record's value, and mark the user
 import asyncio
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import ClassVar, Final
 
@@ -22,7 +23,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.resend.draft import EditResult, ResendDraft
 from ktui.adapters.records.resend.lookups import NewerRecords, find_newer_records
-from ktui.adapters.records.resend.parts import EditFormat
+from ktui.adapters.records.resend.parts import EditablePart, EditFormat
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_plan import target_line
@@ -146,8 +147,9 @@ class CompactFieldRow(FieldRow):
     def show_error(self, message: str) -> None:
         """Show or clear the validation error, and mark the label with `~` if the value was edited."""
         super().show_error(message)
-        self._note.display = bool(message or self.spec.hint)
-        mark = TextRun(" ~" if self.value != self.spec.value else "", Tone.ACCENT)
+        is_unedited = self.value == self.spec.value
+        self._note.display = bool(message or self.spec.hint or (is_unedited and self.spec.origin))
+        mark = TextRun("" if is_unedited else " ~", Tone.ACCENT)
         self._label.show(line(self.spec.label, mark))
 
     def revert(self) -> None:
@@ -243,6 +245,9 @@ class ResendForm(FormScreen):
                 height = min(row.spec.value.count("\n") + 2, max_height)
                 row.field.styles.height = height
                 available = available - height
+                if row.spec.key == "headers":
+                    row.spec = replace(row.spec, hint=_hidden_headers_hint(row.value, height))
+                    available -= bool(row.spec.hint)
 
     def _original_lines(self) -> Iterator[Line]:
         """Yield the lines of the side panel: the original record, then any newer records with the same key."""
@@ -350,6 +355,12 @@ class ResendForm(FormScreen):
         return FormOutcome(True)
 
 
+def _hidden_headers_hint(text: str, height: int) -> str:
+    """Return a hint if the headers need more lines than their field has, or else ""."""
+    count = len(text.splitlines())
+    return f"{count} headers, scroll to see all" if count > height else ""
+
+
 def _field_specs(draft: ResendDraft, *, may_move: bool) -> Iterator[FieldSpec]:
     """Yield the form fields for a draft, omitting the parts that cannot be edited.
 
@@ -360,9 +371,13 @@ def _field_specs(draft: ResendDraft, *, may_move: bool) -> Iterator[FieldSpec]:
         yield FieldSpec("topic", "To", value=texts["topic"])
     yield FieldSpec("partition", "Partition", kind=FieldKind.INT)
     if draft.key.form is not EditFormat.FIXED:
-        yield FieldSpec("key", "Key", value=texts["key"], hint=safe(draft.key.note))
+        yield _with_note(FieldSpec("key", "Key", value=texts["key"]), draft.key)
     yield FieldSpec("headers", "Headers", value=texts["headers"], kind=FieldKind.LINES)
     if draft.value.form is not EditFormat.FIXED:
-        yield FieldSpec(
-            "value", "Value", value=texts["value"], kind=FieldKind.LINES, hint=safe(draft.value.note)
-        )
+        yield _with_note(FieldSpec("value", "Value", value=texts["value"], kind=FieldKind.LINES), draft.value)
+
+
+def _with_note(spec: FieldSpec, part: EditablePart) -> FieldSpec:
+    """Add the part's note to its field. The note of a null part applies only until the user types."""
+    note = safe(part.note)
+    return replace(spec, origin=note) if part.data is None else replace(spec, hint=note)

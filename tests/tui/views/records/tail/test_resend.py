@@ -267,3 +267,27 @@ async def test_new_record_with_a_text_key_among_long_keys_must_be_sent_twice(
         await ui.press("ctrl+s")
         await ui.until(lambda: "Produce a record" not in ui.text)
     assert [each.key for each in kafka.read("orders")[1:]] == [b"7"]
+
+
+async def test_resend_form_counts_the_headers_that_do_not_fit(
+    tails: Tails, sent: list[NewRecord | None]
+) -> None:
+    headers = tuple((f"name{number}", b"value") for number in range(6))
+    async with tail_of(tails, size=(80, 24)) as ui:
+        await publish_tail(ui, tails.last, [PAID._replace(headers=headers)])
+        await ui.press("P")
+        await ui.until(lambda: "This key has 3 newer records" in ui.text)
+        assert "name5" not in ui.text
+        assert "6 headers, scroll to see all" in ui.text
+
+
+async def test_resend_form_drops_the_hint_of_a_tombstone_once_a_value_is_typed(
+    tails: Tails, sent: list[NewRecord | None]
+) -> None:
+    async with tail_of(tails) as ui:
+        await publish_tail(ui, tails.last, [PAID._replace(value=None)])
+        await ui.press("P")
+        await ui.until(lambda: "null unless you enter a value" in ui.text)
+        await ui.press("x")
+        await ui.until(lambda: "no longer a tombstone" in ui.text)
+        assert "null unless" not in ui.text
