@@ -203,6 +203,14 @@ class ChangeDialog(ConfirmName):
         self.set_body(for_console(self.format_plan(plan), self._state.key))
         if plan.refusals:
             self.refuse()
+        elif plan.changes_nothing:
+            self._show_nothing_to_change(plan)
+
+    def _show_nothing_to_change(self, plan: ChangePlan) -> None:
+        """Replace the prompt with a note that the cluster is already as requested."""
+        self.block("nothing to change")
+        reason = safe(operation_for(plan.change).already_text(plan.change))
+        self.set_status((line(TextRun(f"Nothing to change: {reason}.", Tone.GOOD)),))
 
     def refuse(self) -> None:
         """Mark the change as rejected and show the hint on how to continue."""

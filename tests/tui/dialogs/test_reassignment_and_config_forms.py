@@ -92,3 +92,14 @@ async def test_config_form_completes_a_partial_config_name_even_if_configs_load_
         await ui.until(lambda: "> retention" in ui.text)
         await ui.press("tab", "tab", "5", "d", "ctrl+s")
         await ui.until(lambda: "retention.ms   1s (topic) → 5d" in ui.text)
+
+
+@pytest.mark.slow
+async def test_config_form_asks_for_no_confirmation_if_nothing_would_change(tmp_path: Path) -> None:
+    async with on_topics(Stage(tmp_path)) as ui:
+        await opened(ui, "G", "e")
+        ui.app.post_message(events.Paste("retention.ms"))
+        await ui.until(lambda: "> retention.ms" in ui.text)
+        await ui.press("tab", "tab", "1", "s", "ctrl+s")
+        await ui.until(lambda: "Nothing to change: the requested values are already in effect" in ui.text)
+        assert "to confirm" not in ui.text
