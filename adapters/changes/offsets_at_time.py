@@ -16,8 +16,6 @@ async def require_offsets_at_time(
     ranges: Mapping[TopicPartition, OffsetRange],
     at_ms: int,
     not_done: str,
-    *,
-    deletes_earlier: bool = False,
 ) -> dict[TopicPartition, int]:
     """Return each partition's first offset at or after a time, or its end if it has no such record.
 
@@ -26,10 +24,9 @@ async def require_offsets_at_time(
     offsets = {key: log.end for key, log in ranges.items()}
     filled = {key: log for key, log in ranges.items() if log.first < log.end}
     lookup = TimeLookup.for_topics(client, topics)
-    find = lookup.find_including_tiered if deletes_earlier else lookup.find
     results: dict[TopicPartition, KnownResult]
     try:
-        results = all_values(await find(filled, at_ms))
+        results = all_values(await lookup.find_including_tiered(filled, at_ms))
     except InconclusiveLookupError as error:
         code = ErrorCode.INVALID_TIMESTAMP
         raise kafka_error(code, f"{not_done}: {error}. Specify an offset instead.") from None

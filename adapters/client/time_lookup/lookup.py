@@ -172,7 +172,7 @@ class TimeLookup:
         """Return what `find` does, after checking the records in tiered storage that a result passes over.
 
         A partly deleted remote segment hides the later ones in the same way, and the broker then returns the
-        result of its local log. Checking that reads remote storage, which is justified before a deletion.
+        result of its local log. Checking that reads remote storage, which is justified where a missed record is lost.
         """
         results = await self.find(ranges, at_ms)
         scans = []

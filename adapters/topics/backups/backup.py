@@ -18,7 +18,7 @@ from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.time_lookup.lookup import TimeLookup
 from ktui.adapters.client.time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
-from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConfigError, FailureKind, GuardError
@@ -228,21 +228,23 @@ async def _read_ranges(
     starts = [log.offsets.start for log in logs]
     all_offsets = sum(ends) - sum(starts)
     if options.from_ms is not None:
-        starts = await _offsets_at_time(reader, options.from_ms, ends)
+        starts = await _offsets_at_time(
+            reader, options.from_ms, list(map(OffsetRange, starts, ends, strict=True))
+        )
     share = (sum(ends) - sum(starts)) / max(1, all_offsets)
     is_whole = not any(end.hides_records for end in stable.values())
     return list(map(PartitionRange, starts, ends, watermarks, strict=False)), share, is_whole
 
 
-async def _offsets_at_time(reader: PartitionReader, at_ms: int, ends: Sequence[int]) -> list[int]:
+async def _offsets_at_time(reader: PartitionReader, at_ms: int, logs: Sequence[OffsetRange]) -> list[int]:
     """Return the offset at which a backup from this time starts in each partition. Raises AdapterError."""
-    keys = [(reader.topic.name, partition) for partition in reader.partitions]
+    ranges = {(reader.topic.name, partition): log for partition, log in enumerate(logs)}
     results: dict[TopicPartition, KnownResult]
     try:
-        results = all_values(await TimeLookup.for_reader(reader).find(keys, at_ms))
+        results = all_values(await TimeLookup.for_reader(reader).find_including_tiered(ranges, at_ms))
     except InconclusiveLookupError as error:
         raise AdapterError(f"{error}. Omit --from to back up all records.") from None
-    return [offset_or_end(results[key], end) for key, end in zip(keys, ends, strict=True)]
+    return [offset_or_end(results[key], log.end) for key, log in ranges.items()]
 
 
 def _by_partition[T](results: Mapping[int, T | AdapterError]) -> list[T]:

@@ -207,14 +207,14 @@ async def test_unconfirmed_leader_proves_a_deletion_only_if_it_is_the_only_repli
 
 
 @pytest.mark.slow
-async def test_only_a_deletion_stops_at_a_newer_record_that_tiered_storage_hides(
+async def test_deletion_and_reset_stop_at_a_newer_record_that_tiered_storage_hides(
     stage: Stage, monkeypatch
 ) -> None:
     found = {("orders", index): OffsetAndTimestamp(2, 900) for index in range(2)}
     monkeypatch.setattr(TimeLookup, "find_including_tiered", AsyncMock(return_value=found))
     assert (await stage.plan(DeleteRecords("orders", time_ms=8))).change.before == {0: 2, 1: 2}
     await stage.do(ResetOffsets("billing", ResetTarget.TIME, 8))
-    assert set(stage.offsets.values()) == {8}
+    assert set(stage.offsets.values()) == {2}
 
 
 @pytest.mark.slow

@@ -23,7 +23,7 @@ from ktui.adapters.topics.backups.final_offsets import save_final_offsets
 from ktui.adapters.topics.backups.group_offsets import TopicGroups
 from ktui.adapters.topics.backups.verification import verify_backup
 from tests.support.clusters.simulated.partition import StoredBatch
-from tests.support.clusters.simulated.presets import TwoBrokerCluster
+from tests.support.clusters.simulated.presets import TwoBrokerCluster, partly_deleted_remote_segment
 
 
 @pytest.fixture
@@ -310,3 +310,10 @@ async def test_records_of_an_open_transaction_are_missing_only_from_a_backup_bef
         log.append([(None, b"d")])
     result = await take_backup(cluster, path, needs_open_transactions=needs_open)
     assert (result.is_complete, await values(result)) == (is_complete, [b"a", b"b", b"c"])
+
+
+async def test_backup_from_a_time_holds_the_records_after_a_partly_deleted_remote_segment(
+    cluster, path
+) -> None:
+    partly_deleted_remote_segment(*cluster.create("orders"))
+    assert len(await values(await take_backup(cluster, path, from_ms=500))) == 3

@@ -3,6 +3,7 @@
 from typing import Final
 
 from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import SimulatedPartition
 
 BROKERS: Final = (1, 2)
 
@@ -32,3 +33,13 @@ def secured_cluster() -> SimulatedCluster:
         "security.inter.broker.protocol": "SASL_SSL",
     }
     return cluster
+
+
+def partly_deleted_remote_segment(log: SimulatedPartition) -> None:
+    """Fill a tiered log in which a lookup of the time 500 returns offset 4, although 2 is the right one."""
+    for timestamps in ([600, 100], [700, 800], [900]):
+        log.append_at(*timestamps)
+        log.roll()
+    log.log_start = 1
+    log.local_start = 4
+    log.remote_read_s = 0
