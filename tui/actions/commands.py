@@ -74,7 +74,7 @@ COMMANDS: Final = (
             aliases=("refresh",), in_replay=False, keywords="reload, reconnect"),
     Command("read-configs", "ctrl+g", "read configs", "get topic configs without ZooKeeper access",
             HelpGroup.SHOWING, shown="^g", aliases=("read-configs",), in_replay=False, lifts_safeguard=True),
-    Command("retry-zookeeper", "", "retry ZooKeeper", "resend withheld requests after an outage", HelpGroup.SHOWING,
+    Command("retry-zookeeper", "", "retry ZooKeeper", "resume withheld requests if ZooKeeper is up", HelpGroup.SHOWING,
             aliases=("retry-zookeeper",), in_replay=False, lifts_safeguard=True),
     Command("slower", "less_than_sign", "slower", "halve the refresh rate or replay speed", HelpGroup.SHOWING,
             shown="<", aliases=("slower",), keywords="refresh interval, poll interval"),
