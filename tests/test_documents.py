@@ -26,24 +26,47 @@ ROOT: Final = Path(__file__).resolve().parents[1]
 DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), ROOT / "tests/README.md", *(ROOT / "docs").rglob("*.md")])
 GUIDES: Final = sorted((ROOT / "docs/guide").glob("*.md"))
 REFERENCE: Final = ROOT / "docs/reference"
+GENERATED_PAGES: Final = ("commands.md", "permissions.md")
+WRITTEN_PAGES: Final = sorted(
+    path for path in (ROOT / "docs").glob("*/*.md") if path.name not in GENERATED_PAGES
+)
 WORD_BUDGETS: Final = {
-    "authentication": 700,
-    "connect": 750,
-    "connect-schemas-acls": 500,
-    "console": 1_750,
-    "groups": 750,
-    "install": 550,
-    "maintenance": 1_250,
-    "monitoring": 700,
-    "outages": 950,
-    "records": 950,
-    "recovery": 550,
-    "safeguards": 450,
-    "topics": 900,
-    "tour": 400,
-    "zookeeper": 520,
+    "guide/authentication": 700,
+    "guide/connect": 750,
+    "guide/connect-schemas-acls": 500,
+    "guide/console": 1_750,
+    "guide/groups": 750,
+    "guide/install": 550,
+    "guide/maintenance": 1_250,
+    "guide/monitoring": 700,
+    "guide/outages": 950,
+    "guide/records": 950,
+    "guide/recovery": 550,
+    "guide/safeguards": 450,
+    "guide/topics": 900,
+    "guide/tour": 400,
+    "guide/zookeeper": 520,
+    "reference/accuracy": 1_420,
+    "reference/benchmarks": 850,
+    "reference/changes": 2_750,
+    "reference/configuration": 1_780,
+    "reference/connections": 1_780,
+    "reference/errors": 1_500,
+    "reference/files": 1_470,
+    "reference/findings": 1_750,
+    "reference/json": 3_900,
+    "reference/kafka-tools": 680,
+    "reference/keys": 780,
+    "reference/limits": 980,
+    "reference/metrics": 430,
+    "reference/problems": 1_560,
+    "reference/records": 2_000,
+    "reference/scripting": 1_130,
 }
-"""The most words of prose that each guide may have. To stay within a budget, move a case to the reference."""
+"""The most words of prose that each hand-written page may have.
+
+To stay within a budget, cut a case. Do not compress sentences, or move the case to another page.
+"""
 RELEASED: Final = tomllib.loads((ROOT / "tests/released/documented_names.toml").read_text())
 CODE: Final = sorted(
     path for directory in ("adapters", "tui", "widgets") for path in (ROOT / directory).rglob("*.py")
@@ -182,14 +205,19 @@ def test_the_generated_pages_are_up_to_date() -> None:
 
 
 def prose_words(document: Path) -> int:
-    """Count a page's words, apart from its code blocks, link targets and table borders."""
-    text = re.sub(r"^```.*?^```|^ {4}[^\n]*|\]\([^)]*\)", "", document.read_text(), flags=re.M | re.S)
+    """Count a page's words, apart from its generated blocks, code blocks, link targets and table borders."""
+    text = re.sub(r"^<!-- .*?^<!-- end of .*?-->", "", document.read_text(), flags=re.M | re.S)
+    text = re.sub(r"^```.*?^```|^ {4}[^\n]*|\]\([^)]*\)", "", text, flags=re.M | re.S)
     return sum(any(map(str.isalnum, word)) for word in text.split())
 
 
-@pytest.mark.parametrize("guide", GUIDES, ids=lambda path: path.stem)
-def test_guide_stays_within_its_word_budget(guide: Path) -> None:
-    assert prose_words(guide) <= WORD_BUDGETS[guide.stem]
+def page_name(page: Path) -> str:
+    return f"{page.parent.name}/{page.stem}"
+
+
+@pytest.mark.parametrize("page", WRITTEN_PAGES, ids=page_name)
+def test_page_stays_within_its_word_budget(page: Path) -> None:
+    assert prose_words(page) <= WORD_BUDGETS[page_name(page)]
 
 
 @pytest.mark.slow
