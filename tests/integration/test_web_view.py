@@ -108,7 +108,7 @@ async def test_visitor_logs_in_watches_the_brokers_and_reloads_a_tail_by_key(
         await browser.until(lambda text: "read-only" in text, IS_DRAWN)
         assert browser.logins
         assert TOKEN not in await browser.evaluate("location.href + document.documentElement.outerHTML")
-        assert await browser.evaluate("localStorage.length + sessionStorage.length") == 0
+        assert await browser.evaluate("localStorage.length") == 0
         await browser.type("2")
         await browser.until(
             lambda text: all(re.search(f"{address} +up", text) for address in brokers),
@@ -192,7 +192,7 @@ async def test_visitor_logs_in_follows_links_and_goes_back_beside_another_server
             assert "token" not in str(browser.referers)
 
 
-async def test_login_reaches_no_other_port_and_lasts_in_its_tab_until_the_token_changes(tmp_path):
+async def test_login_reaches_no_other_port_and_lasts_until_the_token_changes(tmp_path):
     received = []
 
     async def record(request):
@@ -231,11 +231,10 @@ async def test_login_reaches_no_other_port_and_lasts_in_its_tab_until_the_token_
             assert not browser.sockets
             await submit(TOKEN)
             await shows_console("/groups?filter=a")
-            assert await browser.evaluate("localStorage.length") == 0, "the key would outlast the tab"
 
             await open_page(f"http://localhost:{other.port}/")
             await browser.until(lambda _: True, "document.body?.innerText == 'another server'")
-            assert await browser.evaluate("localStorage.length + sessionStorage.length") == 0
+            assert await browser.evaluate("localStorage.length") == 0
             assert not {"Cookie", "Authorization"} & set().union(*received)
             assert site not in str(received)
             async with aiohttp.ClientSession(headers=received[0] | {"Host": address}) as session:

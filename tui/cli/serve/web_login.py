@@ -1,7 +1,7 @@
 """The login of `ktui serve`: a token that the page exchanges for a key. Requires the `serve` extra.
 
 There is no cookie, because browsers send cookies to every port of a host. The page keeps the key in the storage of
-its tab, and offers it as a WebSocket subprotocol, which unlike a URL stays out of a proxy's access log.
+its origin, and offers it as a WebSocket subprotocol, which unlike a URL stays out of a proxy's access log.
 """
 
 import hmac
@@ -47,7 +47,7 @@ class Login:
         self.printed_query = "" if token else f"?{TOKEN_PARAMETER}={self._token.reveal()}"
         """The query of the URL to print, which is empty if the operator already has the token."""
         # The key stays valid after a restart with the same token, and has only characters that a subprotocol allows.
-        self._key = Secret(hmac.new(self._token.reveal().encode(), b"tab key", "sha256").hexdigest())
+        self._key = Secret(hmac.new(self._token.reveal().encode(), b"page key", "sha256").hexdigest())
 
     async def exchange(self, request: web.Request) -> web.Response:
         """Return the key to a page that posts the token or the key. Raises HTTPUnauthorized.

@@ -1,12 +1,11 @@
 // Returns the key that opens a console, once the visitor has logged in. It is empty if a proxy sends the token.
-// The key is in the storage of this tab. Browsers would send a cookie to every port of the host, and would keep local storage
-// for any later server at this origin.
+// The key is in the storage of this origin, because browsers would send a cookie to every port of the host.
 const logIn = async (url, storageName, linkedToken) => {
   const form = document.querySelector(".login");
   // A browser that blocks site data throws. The login then lasts as long as the page.
   const withStorage = (use) => {
     try {
-      return use(sessionStorage);
+      return use(localStorage);
     } catch {
       return null;
     }
