@@ -359,6 +359,11 @@ class GroupDetail:
             object.__setattr__(self, name, value)
 
     @property
+    def may_hide_all_lag(self) -> bool:
+        """Return whether a lag of 0 says nothing, because partitions without an offset may hold records."""
+        return self.lag == 0 and bool(self.uncommitted)
+
+    @property
     def pace(self) -> GroupThroughput | None:
         """Return the total consume and produce rates of the committed partitions, or None if any is unknown or
         none exist.

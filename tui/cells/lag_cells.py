@@ -130,7 +130,7 @@ def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
 
     A lower bound ends in `+`.
     """
-    if isinstance(seen, GroupDetail) and seen.is_partial:
+    if isinstance(seen, GroupDetail) and (seen.is_partial or seen.may_hide_all_lag):
         return TextRun(UNKNOWN, Tone.MUTED)
     if seen is None or (isinstance(seen, GroupDetail) and seen.partitions == ()):
         return TextRun("", Tone.MUTED)

@@ -4,7 +4,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ktui.adapters.cluster.model import ReadFailure
-from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, Member
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
+from ktui.tui.cells.lag_cells import is_keeping_up
 from ktui.tui.cli.status.json import fault_documents
 
 type Json = dict[str, Any]
@@ -41,11 +42,21 @@ def _group_summary(group: GroupListing, detail: GroupDetail | None) -> Json:
         "lost": None if detail is None else detail.lost,
         "behind_s": None if detail is None else _round_optional(detail.behind_s),
         "trend_per_s": None if detail is None else _round_optional(detail.trend),
-        "catch_up_s": None if detail is None else _round_optional(detail.catch_up_s),
-        "status": None if detail is None or detail.status is None else detail.status.value,
+        "catch_up_s": None
+        if detail is None or detail.may_hide_all_lag
+        else _round_optional(detail.catch_up_s),
+        "status": None if detail is None else _known_status(detail),
         "standby_of": None if detail is None else detail.standby_of,
         "reason": None if detail is None else detail.reason,
     }
+
+
+def _known_status(detail: GroupDetail) -> str | None:
+    """Return the group's status, or None if it is unknown, as it can be beside a partition without an offset."""
+    is_doubtful = detail.status is LagStatus.OK and detail.uncommitted and not is_keeping_up(detail)
+    if detail.status is None or is_doubtful:
+        return None
+    return detail.status.value
 
 
 def _round_optional(value: float | None) -> float | None:

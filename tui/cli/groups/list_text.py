@@ -1,11 +1,13 @@
 """The columns of `ktui group list`."""
 
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
 from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
 from ktui.tui.cells.lag_cells import READING, lag_cell, time_lag_cell
+from ktui.tui.cli.groups.json import list_row_document
 from ktui.tui.cli.reports.report import Column, Place, csv_only
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
@@ -20,10 +22,18 @@ def list_columns(details: Mapping[str, GroupDetail] | None) -> list[Column[Group
     ) -> Column[GroupListing]:
         return Column(title, field, lambda group: text(known.get(group.name)), is_right=True)
 
+    def lag_column(title: str, field: str, text: Callable[[GroupDetail | None], str]) -> Column[GroupListing]:
+        def value(group: GroupListing) -> object:
+            # Unlike JSON, CSV cannot mark 0 as a lower bound.
+            detail = known.get(group.name)
+            return None if detail and detail.may_hide_all_lag else list_row_document(group, detail)[field]
+
+        return replace(detail_column(title, field, text), value=value)
+
     lag_columns = (
         detail_column("MEMBERS", "members", lambda detail: resolve_placeholder(members_cell(detail).text)),
-        detail_column("LAG", "lag", _lag_text),
-        detail_column("TIME LAG", "behind_s", lambda detail: time_lag_cell(detail).text),
+        lag_column("LAG", "lag", _lag_text),
+        lag_column("TIME LAG", "behind_s", lambda detail: time_lag_cell(detail).text),
         *csv_only("status"),
     )
     return [

@@ -12,7 +12,7 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.coverage import Coverage
 from ktui.adapters.groups.listed_groups import ListedGroups
-from ktui.adapters.groups.model import GroupDetail, GroupListing
+from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
 from ktui.tui.cli.groups import listing, opening
 from ktui.tui.cli.groups import reading as group_reading
 from ktui.tui.cli.groups.listing import list_groups
@@ -108,6 +108,22 @@ async def test_group_list_json_includes_lag_and_the_brokers_that_could_not_be_qu
     unknown = report["groups"][2]
     assert (unknown["members"], unknown["lag"], unknown["status"]) == (None, None, None)
     assert report["faults"][0]["where"] == "broker 2"
+
+
+async def test_no_format_calls_a_group_caught_up_beside_a_partition_without_an_offset(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    caught_up = detail("archiver", part(0, 9, 9, status=LagStatus.OK, member=None), members=())
+    monkeypatch.setitem(globals(), "ARCHIVER", replace(caught_up, uncommitted=(("orders", 1),)))
+
+    await list_groups(ConnectionConfig(), ["archiver"], with_lag=True, as_json=False)
+    assert capsys.readouterr().out.split()[-3:] == ["?", "?", "Empty"]
+    await list_groups(ConnectionConfig(), ["archiver"], with_lag=True, as_json=False, as_csv=True)
+    assert capsys.readouterr().out.splitlines()[-1].endswith(",Empty,0,,,")
+    await list_groups(ConnectionConfig(), ["archiver"], with_lag=True, as_json=True)
+    (group,) = document(capsys)["groups"]
+    assert (group["status"], group["catch_up_s"]) == (None, None)
+    assert (group["lag"], group["uncommitted"]) == (0, [{"topic": "orders", "partition": 1}])
 
 
 async def test_group_describe_does_not_call_a_group_missing_while_its_coordinator_loads(
