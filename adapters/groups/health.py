@@ -3,6 +3,7 @@
 The group list, the problem list and `ktui status` all use these pure functions.
 """
 
+from collections.abc import Sequence
 from typing import Final
 
 from ktui.adapters.groups.consumed import as_consumed
@@ -190,3 +191,18 @@ def is_catching_up(detail: GroupDetail) -> bool:
 def unread_s(part: GroupPartition) -> float:
     """Return a lower bound on how long records have been waiting in the partition, in seconds."""
     return max(part.behind_s or 0.0, 0.0 if part.stall is None else part.stall.for_s)
+
+
+def stalled_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> float | None:
+    """Return when the longest stall among these partitions began, or None if unknown.
+
+    This uses the last commit if it is known, and otherwise the age of the first unread record.
+    """
+    ages = [
+        part.stall.for_s
+        if part.stall is not None and (part.stall.is_whole or part.stall.paused_s is not None)
+        else part.behind_s
+        for part in parts
+    ]
+    known = [age_s for age_s in ages if age_s is not None]
+    return None if not known or detail.read_at is None else detail.read_at - max(known)

@@ -33,6 +33,7 @@ from ktui.adapters.groups.health import (
     is_far_behind,
     is_recently_active,
     needs_commit_interval,
+    stalled_since,
     unread_s,
 )
 from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
@@ -260,7 +261,7 @@ def _stall_problems(detail: GroupDetail, stalled: Sequence[GroupPartition]) -> I
         ),
     ):
         if parts:
-            since = _stalled_since(detail, parts)
+            since = stalled_since(detail, parts)
             problem = _build_problem(kind, severity, detail, since, members=0 if have_left else None)
             yield _with_uncommitted(problem, detail, [part for part in parts if part.committed is None])
 
@@ -311,7 +312,7 @@ def _lost_record_problems(detail: GroupDetail, *, must_run: bool) -> Iterator[Pr
         yield _build_problem(kind, Severity.RED, detail, loss.at, lost=lost + loss.records)
     elif affected and has_members(detail):
         problem = _build_problem(
-            kind, _severity(affected), detail, _stalled_since(detail, affected), lost=lost
+            kind, _severity(affected), detail, stalled_since(detail, affected), lost=lost
         )
         causes = (
             problem_key(each, problem.subject) for each in (ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND)
@@ -360,7 +361,7 @@ def _overdue_commit_notes(detail: GroupDetail) -> Iterator[Problem]:
 
 
 def _stopped_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> float | None:
-    return detail.last_member_at or detail.stopped_at or _stalled_since(detail, parts)
+    return detail.last_member_at or detail.stopped_at or stalled_since(detail, parts)
 
 
 def _other_topic_notes(detail: GroupDetail) -> Iterator[Problem]:
@@ -392,21 +393,6 @@ def _build_problem(
     time_lag_s = time_lag_s and time_lag_s // _MINUTE_S * _MINUTE_S
     impact = ProblemImpact(records=detail.lag, growth=growth, lost=lost, behind_s=time_lag_s, members=members)
     return Problem(kind, ProblemSubject(group=detail.name), severity, since, impact, SuggestedAction.WHY)
-
-
-def _stalled_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> float | None:
-    """Return when the longest stall among these partitions began, or None if unknown.
-
-    This uses the last commit if it is known, and otherwise the age of the first unread record.
-    """
-    ages = [
-        part.stall.for_s
-        if part.stall is not None and (part.stall.is_whole or part.stall.paused_s is not None)
-        else part.behind_s
-        for part in parts
-    ]
-    known = [age_s for age_s in ages if age_s is not None]
-    return None if not known or detail.read_at is None else detail.read_at - max(known)
 
 
 # Possible causes

@@ -137,6 +137,8 @@ class PartitionFacts:
     """The usual number of records per commit, or 0 if unknown."""
     waiting_since: float = inf
     """The time since which every poll has shown this committed offset, and lag."""
+    is_listed_as_stuck: bool = False
+    """Whether the problem list reports this stall, in which case lag in other partitions does not excuse it."""
 
     @property
     def key(self) -> TopicPartition:

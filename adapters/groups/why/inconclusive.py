@@ -5,7 +5,9 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
-from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.health import stalled_since
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
+from ktui.adapters.groups.verdict import is_stuck
 from ktui.adapters.groups.why.churn import flapping_members, may_be_flapping
 from ktui.adapters.groups.why.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.why.rules import REBALANCE_S, may_end_soon
@@ -34,31 +36,44 @@ _THROUGHPUT_WINDOW_S: Final = 35.0
 """The span of commits that shows whether a member is falling behind."""
 _CHURN_WINDOW_S: Final = 8.0
 """The time within which frequent member churn becomes visible."""
+_WAITING: Final = (LagStatus.STALLED, LagStatus.OPEN_TRANSACTION)
+_OTHER_STALLS: Final = (LagStatus.STOPPED, LagStatus.BEYOND_END)
+"""The statuses of stalls that are not about a record."""
 
 
 def with_known_stalls(facts: GroupFacts, watched: GroupDetail | None) -> GroupFacts:
-    """Return the facts with partitions marked as fully observed if `watched` shows them stalled at the same offset.
-
-    They also adopt a shorter usual pause. The commit log does not show the time in which no records were waiting.
-    """
-    seen = () if watched is None else watched.partitions or ()
-    stuck, blocked = (
-        {((part.topic, part.index), part.committed): part.stall for part in seen if part.status is status}
-        for status in (LagStatus.STALLED, LagStatus.OPEN_TRANSACTION)
-    )
+    """Return the facts with what `watched` knows about the partitions that it shows stalled at the same offset."""
+    if watched is None:
+        return facts
+    known = {
+        ((seen.topic, seen.index), seen.committed): seen
+        for seen in watched.partitions or ()
+        if seen.status in _WAITING
+        or (seen.stall and seen.status not in _OTHER_STALLS and is_stuck(seen, watched))
+    }
 
     def observed(part: PartitionFacts) -> PartitionFacts:
-        position = (part.key, part.committed)
-        if position in blocked:
-            return replace(part, held_s=inf)
-        if position not in stuck:
+        if (seen := known.get((part.key, part.committed))) is None:
             return part
-        stall = stuck[position]
-        pauses = (part.usual_pause_s, None if stall is None else stall.paused_s)
-        pause_s = min((each for each in pauses if each is not None), default=None)
-        return replace(part, watched_s=inf, usual_pause_s=pause_s)
+        if seen.status is LagStatus.OPEN_TRANSACTION:
+            return replace(part, held_s=inf)
+        return _with_known_stall(part, seen, watched)
 
-    return replace(facts, partitions=tuple(map(observed, facts.partitions))) if stuck or blocked else facts
+    return replace(facts, partitions=tuple(map(observed, facts.partitions))) if known else facts
+
+
+def _with_known_stall(part: PartitionFacts, seen: GroupPartition, watched: GroupDetail) -> PartitionFacts:
+    """Mark a partition as fully observed, and adopt the verdict and start time of the problem list.
+
+    It also adopts a shorter usual pause. The commit log does not show the time in which no records were waiting.
+    """
+    pauses = (part.usual_pause_s, None if seen.stall is None else seen.stall.paused_s)
+    pause_s = min((each for each in pauses if each is not None), default=None)
+    part = replace(part, watched_s=inf, usual_pause_s=pause_s)
+    if not is_stuck(seen, watched):
+        return part
+    since = stalled_since(watched, [seen]) or inf
+    return replace(part, is_listed_as_stuck=True, seen_from=min(part.seen_from, since))
 
 
 def is_inconclusive(facts: GroupFacts) -> bool:

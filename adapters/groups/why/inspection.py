@@ -73,6 +73,7 @@ class GroupInspection:
         self._timeout_s = timeout_s
         self._listed: GroupListing | None = None
         self._began_at = self._polled_at = time.time()
+        self._has_polled = False
         self._commits_from = self._began_at
         """The time from which all commits are known."""
         self._parts: dict[TopicPartition, GroupPartitionHistory] = {}
@@ -87,11 +88,17 @@ class GroupInspection:
     async def poll(self) -> GroupFacts:
         """Poll the group and return its facts. Raises AdapterError if it does not exist or no broker lists it."""
         state = _PollState(time.time(), self._snapshot())
+        is_first = not self._has_polled
+        self._has_polled = True
         if self._listed is None or state.now - self._polled_at > MAX_POLL_GAP_S:
             self._listed = await self._find_group(state)
             if self._listed is not None:
                 await self._load_history(await self._query_coordinator(state, self._listed))
                 state.now = time.time()
+                if (
+                    is_first
+                ):  # On a slow cluster, those reads would use up the time that a stall needs to show.
+                    self._began_at = state.now
         report = None if self._listed is None else await self._query_coordinator(state, self._listed)
         group = self._listed
         if group is None or report is None:

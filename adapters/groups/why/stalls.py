@@ -11,6 +11,7 @@ from typing import Final
 
 from ktui.adapters.groups.model import NORMAL_TIME_LAG_S
 from ktui.adapters.groups.off_by_one import MIN_OFF_BY_ONE_PARTITIONS, was_at_end
+from ktui.adapters.groups.stall_policy import ALERTS
 from ktui.adapters.groups.why.churn import flapping_members
 from ktui.adapters.groups.why.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.why.last_commit import has_outlasted_members
@@ -98,7 +99,7 @@ def is_busy_elsewhere(parts: Sequence[PartitionFacts], stalled: Sequence[Partiti
     Such a member processes its partitions one after the other and lags on all of them. Lag that has built up since the
     last commit only awaits the next one.
     """
-    return any(_has_backlog(part, now) for part in _advanced_since_stall(parts, stalled, now))
+    return bool(_busy_partitions(parts, stalled, now))
 
 
 def may_only_seem_busy(parts: Sequence[PartitionFacts], now: float) -> bool:
@@ -107,13 +108,33 @@ def may_only_seem_busy(parts: Sequence[PartitionFacts], now: float) -> bool:
     Records with old timestamps look like a backlog until ktui has seen some of them arrive.
     """
     paused = [part for part in parts if has_paused(part, now)]
-    advanced = _advanced_since_stall(parts, paused, now) if paused else []
-    busy = [part for part in advanced if _has_backlog(part, now)]
+    busy = _busy_partitions(parts, paused, now) if paused else []
     return bool(busy) and all(part.lag <= _SMALL_BACKLOG_COMMITS * part.usual_step for part in busy)
+
+
+def _busy_partitions(
+    parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts], now: float
+) -> list[PartitionFacts]:
+    """Return the member's other partitions whose backlog may explain why the `stalled` ones wait.
+
+    A few seconds of lag or one late commit cannot explain a wait of minutes, which takes as much lag as for alerts.
+    """
+    if any(part.is_listed_as_stuck for part in stalled):
+        return []
+    busy = [part for part in _advanced_since_stall(parts, stalled, now) if _has_backlog(part, now)]
+    if max(_waited_s(part, now) for part in stalled) < ALERTS.min_timeout_s:
+        return busy
+    return [part for part in busy if time_lag_s(part, now) >= NORMAL_TIME_LAG_S]
 
 
 def _has_backlog(part: PartitionFacts, now: float) -> bool:
     return has_paused(part, now) or time_lag_s(part, now) - (now - part.moved_at) >= BEHIND_S
+
+
+def _waited_s(part: PartitionFacts, now: float) -> float:
+    """Return the length of a stall. If its start is unknown, the time lag counts too."""
+    stalled_s = now - (part.stalled_since(now) or now)
+    return stalled_s if part.moves else max(stalled_s, time_lag_s(part, now))
 
 
 def is_off_by_one(facts: GroupFacts) -> bool:

@@ -1,5 +1,6 @@
 """`group why` names a cause by the time that the watcher lists a group as stuck, and none for a healthy group."""
 
+import asyncio
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
@@ -10,6 +11,8 @@ from typing import Final
 
 import pytest
 
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.why.finding import LagCause
 from ktui.adapters.groups.why.inconclusive import MAX_INSPECTION_S
 from ktui.adapters.groups.why.inspection import PERIOD_S
 from ktui.adapters.groups.why.rules import diagnose_lag
@@ -103,6 +106,24 @@ def test_diagnosis_is_not_slower_beside_a_partition_that_keeps_up(
     group.run(HOUR, is_stuck=True)
 
     assert list(simulated_disagreement(group, HOUR, tmp_path)) == []
+
+
+@pytest.mark.parametrize("is_stuck", [True, False])
+def test_slow_attempt_to_read_the_commit_log_leaves_time_to_observe_a_stall(is_stuck, monkeypatch) -> None:
+    async def time_out(name: str) -> GroupLog:
+        await asyncio.sleep(8)
+        return GroupLog(name, read_at=0, reason="timed out")
+
+    group = Group("billing", 1, partitions=2, per_s=2, commit_s=5)
+    group.reset(-HOUR, 0)
+    group.run(-HOUR)
+    group.run(-25 * MINUTE, is_stuck=is_stuck)
+    source = WorldCluster(World({group.name: group}))
+    monkeypatch.setattr(source, "group_log", time_out)
+
+    found = diagnose_lag(diagnose(group.name, 0, source))
+
+    assert [(each.cause, each.partition) for each in found] == [(LagCause.STUCK_RECORD, 0)] * is_stuck
 
 
 @pytest.mark.extended

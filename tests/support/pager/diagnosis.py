@@ -4,6 +4,7 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable
 from functools import partial
+from inspect import isawaitable
 from math import inf
 from typing import Any
 
@@ -63,7 +64,8 @@ def _inspect[T](source: Source, name: str, at: float, use: Callable[[GroupInspec
 
 def _as_coroutine(function: Any) -> Any:
     async def call(*args: Any, **_: Any) -> Any:
-        return function(*args)
+        result = function(*args)
+        return await result if isawaitable(result) else result
 
     return call
 

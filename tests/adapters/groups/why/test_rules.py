@@ -6,7 +6,9 @@ from itertools import accumulate
 
 import pytest
 
+from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus, Stall
+from ktui.adapters.groups.problems import assess_group
 from ktui.adapters.groups.why.facts import (
     BrokerIssue,
     GroupFacts,
@@ -28,7 +30,7 @@ from ktui.adapters.groups.why.finding import (
 from ktui.adapters.groups.why.inconclusive import is_inconclusive, with_known_stalls
 from ktui.adapters.groups.why.rules import diagnose_lag
 from ktui.adapters.groups.why.stalls import uses_manual_assignment
-from ktui.tui.views.groups.why.explanations import explain_finding
+from ktui.tui.views.groups.why.explanations import explain_finding, no_cause_message
 from tests.adapters.groups.why.fact_builders import (
     NOW,
     TOPIC,
@@ -93,6 +95,51 @@ def test_partition_that_only_awaits_its_next_commit_does_not_excuse_a_stuck_one(
     stuck = part(1, end=500, moves=commits(40, 1, 80, NOW - 150), unread=unread(80, 150))
     other = part(0, ends=end_offset_samples(1), moves=commits(40, 1, 280, NOW - 40), owner=stuck.owner)
     assert only(group(other, stuck)).partition == 1
+
+
+def _beside_late_partition(stuck: PartitionFacts, behind_s: float, committed_s: float) -> GroupFacts:
+    """Add a partition of the same member that was `behind_s` behind at its last commit, `committed_s` ago."""
+    moves = commits(5, 1, 300 - behind_s, NOW - committed_s)
+    ends = end_offset_samples(1, 300 + committed_s)
+    record = unread(moves[-1].offset, behind_s + committed_s)
+    return group(part(0, ends=ends, moves=moves, unread=record, owner=stuck.owner), stuck)
+
+
+@pytest.mark.parametrize(
+    ("stalled_s", "behind_s", "committed_s", "is_stuck"),
+    [(900, 15, 0, True), (900, 0, 10, True), (900, 40, 0, False), (900, 25, 10, False), (40, 15, 0, False)],
+)
+def test_lag_of_seconds_elsewhere_excuses_only_a_short_stall(
+    stalled_s, behind_s, committed_s, is_stuck
+) -> None:
+    stuck = part(1, end=500, moves=commits(5, 1, 20, NOW - stalled_s), unread=unread(20, stalled_s))
+    found = diagnose_lag(_beside_late_partition(stuck, behind_s, committed_s))
+    assert [each.partition for each in found if each.cause is LagCause.STUCK_RECORD] == [1] * is_stuck
+
+
+def test_lag_of_seconds_elsewhere_does_not_end_the_observation_of_an_old_record() -> None:
+    stuck = part(1, ends=end_offset_samples(1), committed=1, unread=unread(1, 900), seen_from=NOW - 10)
+    assert is_inconclusive(_beside_late_partition(stuck, 15, 0))
+
+
+def test_diagnosis_reports_the_stall_that_the_problem_list_does_and_since_the_same_time() -> None:
+    just_opened = part(1, end=500, committed=1, unread=unread(1, 1080), seen_from=NOW - 8)
+    facts = _beside_late_partition(just_opened, 40, 0)
+    seen = GroupPartition(TOPIC, 1, 1, 500, None, status=LagStatus.STALLED, behind_s=1080, stall=Stall(400))
+    watched = GroupDetail("billing", None, (seen,), read_at=NOW, last_member_at=NOW)
+    (problem,) = assess_group(watched).problems
+
+    found = only(with_known_stalls(facts, watched))
+
+    assert (found.cause, found.partition, found.since) == (LagCause.STUCK_RECORD, 1, problem.since)
+
+
+def test_unknown_cause_still_names_the_partition_whose_offset_has_stopped() -> None:
+    stopped = part(4, end=419, committed=1, unread=unread(1, 900), seen_from=NOW - 12)
+    facts = group(stopped, unknown={"group history": FailureReason("timed out")})
+    assert no_cause_message(facts) == (
+        "It is unknown why 418 records are waiting. The offset of orders-4 has not moved for 12s."
+    )
 
 
 def test_observed_stall_counts_although_the_clock_of_the_broker_is_ahead() -> None:

@@ -9,7 +9,7 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.formats import and_more, counted, first_few
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.schema_ids import has_schema_prefix
-from ktui.adapters.groups.why.facts import GroupFacts, OpenTransaction
+from ktui.adapters.groups.why.facts import GroupFacts, OpenTransaction, PartitionFacts
 from ktui.adapters.groups.why.finding import (
     BeyondEndEvidence,
     BrokerEvidence,
@@ -446,13 +446,14 @@ def _lag_message(facts: GroupFacts) -> str | None:
             " partition stops one offset before its end. If so, nothing is waiting, but a restart processes these"
             " records again. Commit the offset plus one."
         )
+    pauses = (part for part in facts.partitions if has_paused(part, facts.now))
+    paused = min(pauses, key=lambda part: part.stalled_since(facts.now) or 0.0, default=None)
     if lag and facts.unknown:
-        return f"It is unknown why {backlog}."
+        stall = "" if paused is None else f" {_describe_pause(paused, facts.now)}."
+        return f"It is unknown why {backlog}.{stall}"
     if lag and is_inconclusive(facts):
         return f"The group was not observed for long enough to tell why {backlog}."
-    if paused := next((part for part in facts.partitions if has_paused(part, facts.now)), None):
-        where = f"{safe(paused.topic)}-{paused.index}"
-        for_s = facts.now - (paused.stalled_since(facts.now) or 0.0)
+    if paused is not None:
         # If the producer's clock is slightly ahead, off-by-one commits seem to precede their records.
         either = (
             " The consumers are either stuck on the last record of each partition, or commit the offset of the last"
@@ -460,8 +461,7 @@ def _lag_message(facts: GroupFacts) -> str | None:
             if is_one_short and is_stalled(paused, facts.now)
             else ""
         )
-        stall = f"The offset of {where} has not moved for {age(for_s)}, and {backlog}."
-        return f"The cause is still unknown. {stall}{either}"
+        return f"The cause is still unknown. {_describe_pause(paused, facts.now)}, and {backlog}.{either}"
     if lag:
         return f"No cause was found. The group is consuming, and {backlog}."
     if facts.is_awaited or any(part.committed is not None and part.end is None for part in facts.partitions):
@@ -469,6 +469,11 @@ def _lag_message(facts: GroupFacts) -> str | None:
     if facts.is_partial:
         return "The lag is unknown: you are not authorized to describe all of the group's topics."
     return None
+
+
+def _describe_pause(part: PartitionFacts, now: float) -> str:
+    for_s = now - (part.stalled_since(now) or part.moved_at)
+    return f"The offset of {safe(part.topic)}-{part.index} has not moved for {age(for_s)}"
 
 
 def _unmatched_subscription_message(facts: GroupFacts) -> str | None:

@@ -65,6 +65,11 @@ class LagDiagnosis(NamedTuple):
     found: tuple[Finding, ...]
     is_unsettled: bool
 
+    def or_previous(self, previous: LagDiagnosis | None) -> LagDiagnosis:
+        """Keep the previous findings while a broker's response is late, because missing offsets disprove nothing."""
+        is_blind = self.facts.is_awaited and not self.found
+        return previous if is_blind and previous is not None and previous.found else self
+
 
 class CausesView(PageTabView, DetailedTableView):
     """A table of the causes of one consumer group's lag, with the evidence for the selected cause below it.
@@ -137,7 +142,8 @@ class CausesView(PageTabView, DetailedTableView):
             )
             self._inspection = inspection
         facts = await inspection.poll()
-        return await asyncio.to_thread(self._diagnose, facts, self.state.groups.details.get(facts.name))
+        diagnosis = await asyncio.to_thread(self._diagnose, facts, self.state.groups.details.get(facts.name))
+        return diagnosis.or_previous(self._diagnosis)
 
     def _diagnose(self, facts: GroupFacts, detail: GroupDetail | None) -> LagDiagnosis:
         """Diagnose the lag from the inspected facts and the group poller's data, hiding masked record keys.

@@ -89,6 +89,22 @@ async def test_lag_diagnosis_has_shortcuts_to_view_and_skip_the_record_a_group_i
         assert "billing, at orders-1 @ 7" in ui.text
 
 
+async def test_cause_stays_while_a_broker_is_late_and_goes_once_offsets_disprove_it(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
+    async with console(small(), cluster=CLUSTER) as ui:
+        await open_causes(ui)
+        await ui.until(lambda: "stuck on one record" in ui.text)
+        responses[:] = [group(part(1, committed=7), is_awaited=True, watched_s=100)] * 2
+        await ui.pass_time(3)
+        await ui.until(lambda: len(responses) == 1)
+        await ui.pass_time(1)
+        assert "stuck on one record" in ui.text
+        responses[:] = [group(part(1, committed=50, end=50))]
+        await ui.pass_time(3)
+        await ui.until(lambda: "The group is not lagging" in ui.text)
+
+
 async def test_lag_diagnosis_can_be_opened_from_the_overview_during_a_broker_outage(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
