@@ -115,6 +115,7 @@ class ChangeBatch(Change):
             kafka_command=None,
             confirmation=harm_confirmation(self.confirmation, self._phrase, found_harms(checks)),
             harm_checks=checks,
+            changes_nothing=all(plan.changes_nothing for plan in plans),
             refusals=tuple(dict.fromkeys(refusal for plan in plans for refusal in plan.refusals)),
         )
 

@@ -27,6 +27,9 @@ class BatchDialog(ChangeDialog):
         names = plan.subject.names
         return target, *((line(safe(", ".join(names))),) if len(names) > 1 else ()), *details
 
+    def _already_text(self, plan: ChangePlan) -> str:
+        return "all of these changes are already in effect"
+
     async def _check_allowed(self, cluster: LiveCluster) -> None:
         for change in self._batch.changes:
             if refusals := await cluster.operator.refusals(change):

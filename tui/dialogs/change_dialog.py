@@ -195,22 +195,22 @@ class ChangeDialog(ConfirmName):
             self.refuse()
             return
         self._command = safe(plan.command)
+        body = self.format_plan(plan)
         if plan.harms:
             self._typed_text = plan.confirmation.expected
             wanted = _EXPECTED_INPUT[plan.confirmation.kind]
             self.require(safe(self._typed_text), f"To accept the risk, type {wanted}:", wanted)
+        elif plan.changes_nothing and not plan.refusals:
+            # The plan's read may be stale, so the change must remain possible.
+            body = (*body, line(TextRun(f"Nothing to change: {safe(self._already_text(plan))}.", Tone.GOOD)))
+            self.require(self.expected, f"To apply it anyway, type {self._wanted}:", self._wanted)
         self.query_one("#box").border_subtitle = self._key_hints(plan)
-        self.set_body(for_console(self.format_plan(plan), self._state.key))
+        self.set_body(for_console(body, self._state.key))
         if plan.refusals:
             self.refuse()
-        elif plan.changes_nothing:
-            self._show_nothing_to_change(plan)
 
-    def _show_nothing_to_change(self, plan: ChangePlan) -> None:
-        """Replace the prompt with a note that the cluster is already as requested."""
-        self.block("nothing to change")
-        reason = safe(operation_for(plan.change).already_text(plan.change))
-        self.set_status((line(TextRun(f"Nothing to change: {reason}.", Tone.GOOD)),))
+    def _already_text(self, plan: ChangePlan) -> str:
+        return operation_for(plan.change).already_text(plan.change)
 
     def refuse(self) -> None:
         """Mark the change as rejected and show the hint on how to continue."""

@@ -167,18 +167,14 @@ class ConfirmName(Dialog[bool]):
         self._cancel.focus()
 
     def refuse(self) -> None:
-        """Block the action for the reason given in the body."""
-        self.block("refused")
-
-    def block(self, reason: str) -> None:
-        """Hide the prompt and show `reason` on the action button, so that the dialog can only be closed."""
+        """Block the action for the reason given in the body, so that the dialog can only be closed."""
         if self._was_confirmed or not self.is_attached:
             return
         self.is_refused = True
         self._typed_name.disabled = True
         self.set_status(())
         self._prompt.display = self._entry.display = False
-        self._act.block(reason)
+        self._act.block("refused")
         self._offer_to_leave(self._back_label or "Close")
         self.call_after_refresh(self.fit_scrolling_part)
 

@@ -9,6 +9,7 @@ from textual import events
 from ktui.adapters.changes.operations.reassign import ReassignOperation
 from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL
 from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.parsing.fields import FieldTimeContext
 from ktui.tui.cli.changes.change_command import parse_field_values
@@ -95,11 +96,17 @@ async def test_config_form_completes_a_partial_config_name_even_if_configs_load_
 
 
 @pytest.mark.slow
-async def test_config_form_asks_for_no_confirmation_if_nothing_would_change(tmp_path: Path) -> None:
-    async with on_topics(Stage(tmp_path)) as ui:
+async def test_config_form_says_that_nothing_would_change_but_can_correct_a_stale_read(
+    tmp_path: Path,
+) -> None:
+    stage = Stage(tmp_path)
+    async with on_topics(stage) as ui:
         await opened(ui, "G", "e")
         ui.app.post_message(events.Paste("retention.ms"))
         await ui.until(lambda: "> retention.ms" in ui.text)
         await ui.press("tab", "tab", "1", "s", "ctrl+s")
         await ui.until(lambda: "Nothing to change: the requested values are already in effect" in ui.text)
         assert "to confirm" not in ui.text
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: len(stage.sent(ApiKey.INCREMENTAL_ALTER_CONFIGS)) == 1)

@@ -116,6 +116,22 @@ async def test_one_form_resets_the_offsets_of_all_marked_groups(ui: Console, sta
     assert offsets["dead-1"] == offsets["dead-2"] != offsets["billing"]
 
 
+@pytest.mark.parametrize("settled", [["dead-1"], ["dead-1", "dead-2"]], ids=["first", "both"])
+async def test_batch_has_nothing_to_change_only_if_none_of_its_changes_has(
+    ui: Console, stage: Stage, settled: list[str]
+) -> None:
+    ends = {("orders", index): stage.kafka.topics["orders"][index].high_watermark for index in range(2)}
+    stage.kafka.groups |= {name: dict(ends) for name in settled}
+    await ui.press("j", "space", "space", "R")
+    await ui.until(lambda: "2 marked rows" in ui.text)
+    await ui.press("right", "ctrl+s")
+    await ui.until(lambda: "To undo" in ui.text)
+    assert ("Nothing to change" in ui.text) is ("dead-2" in settled)
+    await confirm(ui, "yes")
+    await ui.until(lambda: ui.app.state.changes_done == 1)
+    assert stage.kafka.groups["dead-2"] == ends
+
+
 @pytest.mark.parametrize("marks", [(), ("space", "space")], ids=["one group", "batch"])
 async def test_reset_is_refused_if_an_offset_moves_while_the_dialog_is_open(
     ui: Console, stage: Stage, marks: tuple[str, ...]
