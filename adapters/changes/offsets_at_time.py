@@ -16,6 +16,8 @@ async def require_offsets_at_time(
     ranges: Mapping[TopicPartition, OffsetRange],
     at_ms: int,
     not_done: str,
+    *,
+    deletes_earlier: bool = False,
 ) -> dict[TopicPartition, int]:
     """Return each partition's first offset at or after a time, or its end if it has no such record.
 
@@ -26,7 +28,9 @@ async def require_offsets_at_time(
     lookup = TimeLookup.for_topics(client, topics)
     results: dict[TopicPartition, KnownResult]
     try:
-        results = all_values(await lookup.find_including_tiered(filled, at_ms))
+        results = all_values(
+            await lookup.find_including_tiered(filled, at_ms, deletes_earlier=deletes_earlier)
+        )
     except InconclusiveLookupError as error:
         code = ErrorCode.INVALID_TIMESTAMP
         raise kafka_error(code, f"{not_done}: {error}. Specify an offset instead.") from None

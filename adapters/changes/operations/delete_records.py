@@ -319,7 +319,9 @@ async def _read_bounds(admin: BrokerAdmin, change: DeleteRecords, topic: TopicDe
     at_time: Mapping[TopicPartition, int] = {}
     if change.time_ms is not None:
         not_done = f"{change.topic} was not changed"
-        at_time = await require_offsets_at_time(admin.client, [topic], ranges, change.time_ms, not_done)
+        at_time = await require_offsets_at_time(
+            admin.client, [topic], ranges, change.time_ms, not_done, deletes_earlier=True
+        )
     bounds: _Bounds = {}
     for key in sorted(ranges):
         first = ranges[key].first

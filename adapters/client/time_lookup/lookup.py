@@ -167,33 +167,54 @@ class TimeLookup:
         return query.results
 
     async def find_including_tiered(
-        self, ranges: Mapping[TopicPartition, OffsetRange], at_ms: int
+        self, ranges: Mapping[TopicPartition, OffsetRange], at_ms: int, *, deletes_earlier: bool = False
     ) -> dict[TopicPartition, TimeResult]:
         """Return what `find` does, after checking the records in tiered storage that a result passes over.
 
         A partly deleted remote segment hides the later ones in the same way, and the broker then returns the
         result of its local log. Checking that reads remote storage, which is justified where a missed record is lost.
+        If that read fails, an older record in the local log is evidence enough, unless the caller `deletes_earlier`.
         """
         results = await self.find(ranges, at_ms)
-        scans = []
         trimmed = [
             key for key, log in ranges.items() if log.first and not isinstance(results[key], AdapterError)
         ]
+        local_starts = {}
         for key, local in (await self._send(trimmed, EARLIEST_LOCAL)).items():
             if isinstance(local, OffsetAndTimestamp):
-                first = ranges[key].first
                 result = results[key]
-                if first < local.offset and (
+                if ranges[key].first < local.offset and (
                     not isinstance(result, OffsetAndTimestamp) or result.offset >= local.offset
                 ):
-                    scans.append(Scan(key, max(0, at_ms), first, local.offset, probe_limit=local.offset))
+                    local_starts[key] = local.offset
             elif local is not None and not isinstance(local, NotSupportedError):
                 results[key] = local
+        for scan in await self._scan_tiered(ranges, local_starts, at_ms):
+            result = results[scan.key]
+            offset = result.offset if isinstance(result, OffsetAndTimestamp) else ranges[scan.key].end
+            needs_scan = deletes_earlier or offset <= local_starts[scan.key]
+            if isinstance(scan.result, OffsetAndTimestamp) or (
+                needs_scan and isinstance(scan.result, AdapterError)
+            ):
+                results[scan.key] = scan.result
+        return results
+
+    async def _scan_tiered(
+        self,
+        ranges: Mapping[TopicPartition, OffsetRange],
+        local_starts: Mapping[TopicPartition, int],
+        at_ms: int,
+    ) -> list[Scan]:
+        """Search the records before each local log, and return the finished scans."""
+        scans = []
+        # Retention or a purge since `ranges` were read makes any partition look tiered.
+        for key, start in (await self._send(list(local_starts), OffsetSpec.EARLIEST)).items():
+            first = start.offset if isinstance(start, OffsetAndTimestamp) else ranges[key].first
+            if first < (stop := local_starts[key]):
+                scans.append(Scan(key, max(0, at_ms), first, stop, probe_limit=stop))
         assert self._scanner is not None
         await self._scanner.run(scans)
-        return results | {
-            scan.key: scan.result for scan in scans if scan.result and scan.result is not NoRecord.SCANNED
-        }
+        return scans
 
     def is_settled(self, key: TopicPartition, at_ms: int) -> bool:
         """Return whether `find` needs no request for this partition and time."""

@@ -211,10 +211,12 @@ async def test_deletion_and_reset_stop_at_a_newer_record_that_tiered_storage_hid
     stage: Stage, monkeypatch
 ) -> None:
     found = {("orders", index): OffsetAndTimestamp(2, 900) for index in range(2)}
-    monkeypatch.setattr(TimeLookup, "find_including_tiered", AsyncMock(return_value=found))
+    find = AsyncMock(return_value=found)
+    monkeypatch.setattr(TimeLookup, "find_including_tiered", find)
     assert (await stage.plan(DeleteRecords("orders", time_ms=8))).change.before == {0: 2, 1: 2}
     await stage.do(ResetOffsets("billing", ResetTarget.TIME, 8))
     assert set(stage.offsets.values()) == {2}
+    assert [call.kwargs["deletes_earlier"] for call in find.await_args_list] == [True, False]
 
 
 @pytest.mark.slow
