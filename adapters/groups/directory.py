@@ -149,7 +149,8 @@ class GroupDirectory:
                 if group.name not in groups or coverage.leader_of(group.name) == broker:
                     groups[group.name] = group
             for name, probe in self._responses[broker].probes.items():
-                probes[name].add(probe)
+                if is_current or coverage.leader_of(name) in (broker, None):
+                    probes[name].add(probe)
                 if is_current and probe is Probe.LOADED:
                     loaded.add(name)
         # Before the topic exists, every broker responds with NOT_COORDINATOR, and none has a group.

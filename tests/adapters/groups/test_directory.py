@@ -188,6 +188,22 @@ async def test_stale_former_coordinator_does_not_prove_absence(cluster: Simulate
     assert list(listed.possible_coordinators(GROUP)) == [2]
 
 
+@both_reads
+async def test_stale_former_coordinator_does_not_end_the_wait_for_the_new_one(
+    cluster: SimulatedCluster, read: Read
+) -> None:
+    former = cluster.unload(GROUP) % 3 + 1
+    offsets = cluster.groups.pop(GROUP)
+    cluster.load(GROUP, former)
+    cluster.freeze(former)
+    cluster.pool.choice.stale.set_cut_off(frozenset({cluster.pool.address_of(former)}))
+    cluster.owners = dict(cluster.owners or {})  # The frozen broker keeps the original.
+    cluster.unload(GROUP)
+    cluster.groups[GROUP] = offsets
+    listed = await read(directory(cluster, SHORT_S))
+    assert (GROUP in listed.groups, len(listed.unloaded)) == (False, 1)
+
+
 async def test_poll_probes_again_only_after_a_leader_change(cluster: SimulatedCluster) -> None:
     await directory(cluster).read()
     cluster.log.clear()
