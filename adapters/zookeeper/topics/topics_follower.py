@@ -13,6 +13,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Ite
 from contextlib import aclosing
 from typing import Final, NamedTuple
 
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocations
 from ktui.adapters.zookeeper.connection.protocol import ZkSession
@@ -186,10 +187,9 @@ class TopicsFollower:
     async def follow(self, session: ZkSession) -> None:
         """Read all topics, then follow their changes. Raises NoResponseError when the connection breaks."""
         await self.read_cluster_id(session)
-        if not self.has_reported_deletions:  # Without any, a command need not wait for all topics.
-            pending = await self._list_children(session, DELETE_TOPICS, "deletions", watch=False)
-            self._began_without_deletions = not pending
-        self._has_tree_watch = await session.watch_tree(TOPICS)
+        self._has_tree_watch, _ = await gather_pair(
+            session.watch_tree(TOPICS), self._check_for_deletions(session)
+        )
         self.refresh()
         pipeline = ReadPipeline(session)
         try:
@@ -211,6 +211,12 @@ class TopicsFollower:
                     await self._sleep_until_woken(pause)
         finally:
             await pipeline.close()
+
+    async def _check_for_deletions(self, session: ZkSession) -> None:
+        """Find out whether any deletion is pending. Without one, a command need not wait for all topics."""
+        if not self.has_reported_deletions:
+            pending = await self._list_children(session, DELETE_TOPICS, "deletions", watch=False)
+            self._began_without_deletions = not pending
 
     async def read_cluster_id(self, session: ZkSession) -> None:
         """Update `cluster_id`. A new cluster at the same address numbers its transactions from the start."""
