@@ -4,7 +4,7 @@ from typing import Final
 
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.health import PartitionClass, PartitionHealth
-from ktui.adapters.cluster.model import BrokerState, Mode
+from ktui.adapters.cluster.model import BrokerState, Controller, Mode
 from ktui.adapters.cluster.partition_states import State, summarize_health
 from ktui.tui.text.partition_states import STATE_TEXTS, summary_text
 from ktui.widgets.text.cells import TextRun
@@ -37,6 +37,11 @@ BROKER_STATE_SYMBOLS: Final = {
 }
 
 CONTROLLER_SYMBOL: Final = "◆"
+
+
+def epoch_label(controller: Controller, separator: str) -> str:
+    """Return the separator and `epoch 12`, or "" if the epoch is unknown. Brokers in ZooKeeper mode report none."""
+    return "" if controller.epoch is None else f"{separator}epoch {controller.epoch}"
 
 
 def topic_health_text(health: PartitionHealth) -> TextRun:

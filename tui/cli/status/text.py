@@ -45,7 +45,7 @@ from ktui.tui.cli.status.json import (
 from ktui.tui.cli.status.partition_table import partition_table
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.advertised import merge_unreachable
-from ktui.tui.text.labels import CORDONED_LABEL
+from ktui.tui.text.labels import CORDONED_LABEL, epoch_label
 from ktui.tui.text.migration import describe_broker_modes, dual_write_status
 from ktui.tui.text.node_states import broker_label
 from ktui.tui.text.sanitise import safe
@@ -118,9 +118,9 @@ def _cluster_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[st
     if controller is None:
         yield f"Controller  unknown: {safe(snapshot.controller_reason or 'not reported by any node')}"
     else:
-        epoch = "?" if controller.epoch is None else controller.epoch
+        epoch = epoch_label(controller, "  ")
         endpoint = f" at {safe(controller.endpoint)}" if controller.endpoint else ""
-        yield f"Controller  {controller.id}  epoch {epoch}{endpoint}  (source: {controller.source})"
+        yield f"Controller  {controller.id}{epoch}{endpoint}  (source: {controller.source})"
     quorum = snapshot.quorum
     if quorum is not None:
         voters = ", ".join(

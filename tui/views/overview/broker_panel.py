@@ -22,7 +22,7 @@ from ktui.tui.cells.rate_sparklines import span_label
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.controllers import controller_since, needs_controller_row
 from ktui.tui.text.formats import UNKNOWN, number, rate
-from ktui.tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, release_label
+from ktui.tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, epoch_label, release_label
 from ktui.tui.text.node_states import broker_label, node_label, node_symbol
 from ktui.tui.text.quorum_lag import describe_replica_lag, lagging_voters, majority_status
 from ktui.tui.text.read_failures import missing_value_text
@@ -271,11 +271,8 @@ def _controller_summary(snapshot: ClusterSnapshot, *, has_row: bool, is_named: b
     if controller is None and not snapshot.is_controller_unsupported:
         return (TextRun("  controller "), TextRun("unknown", _controller_label(snapshot).tone))
     if quorum is None and is_named and controller is not None:
-        return (
-            ()
-            if controller.epoch is None
-            else (TextRun(f"  controller epoch {controller.epoch}", Tone.MUTED),)
-        )
+        epoch = epoch_label(controller, "  controller ")
+        return (TextRun(epoch, Tone.MUTED),) if epoch else ()
     if quorum is None or controller is None:
         return (TextRun("  controller "), _controller_label(snapshot))
     lagging = {voter.id for voter in lagging_voters(snapshot)}
@@ -314,7 +311,7 @@ def _controller_label(snapshot: ClusterSnapshot) -> TextRun:
             return TextRun("unknown", Tone.MUTED)
         reason = safe(snapshot.controller_reason or "unknown")
         return TextRun(reason, Tone.BAD if snapshot.controller_reason else Tone.MUTED)
-    epoch = "" if controller.epoch is None else f", epoch {controller.epoch}"
+    epoch = epoch_label(controller, ", ")
     return TextRun(f"{CONTROLLER_SYMBOL} {controller.id}{epoch}", Tone.ACCENT)
 
 

@@ -34,7 +34,7 @@ from ktui.tui.problems.descriptions import (
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.controllers import controller_since
 from ktui.tui.text.formats import UNKNOWN, age, number
-from ktui.tui.text.labels import BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL
+from ktui.tui.text.labels import BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, epoch_label
 from ktui.tui.text.migration import migration_lines
 from ktui.tui.text.node_states import node_label, node_symbol
 from ktui.tui.text.quorum_lag import MAX_VOTER_LAG_S, has_current_log, majority_status
@@ -317,8 +317,7 @@ def _controller_summary_lines(snapshot: ClusterSnapshot, times: TimeFormatter) -
         else:
             yield line("Controller  ", TextRun(safe(snapshot.controller_reason or "unknown"), Tone.BAD))
         return
-    # Brokers do not report the epoch of a ZooKeeper-mode controller.
-    epoch = "" if controller.epoch is None else f"   epoch {controller.epoch}"
+    epoch = epoch_label(controller, "   ")
     yield line("Controller  ", TextRun(f"{CONTROLLER_SYMBOL} {controller.id}", Tone.ACCENT), epoch)
     yield line("Address     ", safe(controller.endpoint or UNKNOWN))
     if controller.since is not None:

@@ -9,7 +9,13 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import NO_BROKER, NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import (
+    NO_BROKER,
+    NO_TOPICS_RETURNED,
+    ClusterSnapshot,
+    Controller,
+    ReadFailure,
+)
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind
 from ktui.tui.cli.status import command as status
 from ktui.tui.cli.status.json import (
@@ -43,6 +49,12 @@ def test_status_shows_replication_health_as_unknown_if_metadata_has_no_replica_l
     counts = status_document(kraft([topic("orders", [leader_only])]), limit=None)["counts"]
     unknown = [name for name, count in counts.items() if count is None]
     assert unknown == ["under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader", "stalled"]
+
+
+@pytest.mark.parametrize(("epoch", "shown"), [(None, "2"), (12, "2  epoch 12")])
+def test_status_shows_the_controller_epoch_only_if_it_is_reported(epoch: int | None, shown: str) -> None:
+    snapshot = replace(small(), controller=Controller(2, epoch, "metadata"))
+    assert f"Controller  {shown}  (source: metadata)" in status_lines(snapshot, limit=None)
 
 
 def test_status_uses_the_singular_for_one_topic() -> None:
