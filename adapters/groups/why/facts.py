@@ -138,7 +138,7 @@ class PartitionFacts:
     waiting_since: float = inf
     """The time since which every poll has shown this committed offset, and lag."""
     is_listed_as_stuck: bool = False
-    """Whether the problem list reports this stall, in which case lag in other partitions does not excuse it."""
+    """Whether the problem list reports this stall, in which case only a large lag elsewhere excuses it."""
 
     @property
     def key(self) -> TopicPartition:

@@ -95,9 +95,8 @@ class GroupInspection:
             if self._listed is not None:
                 await self._load_history(await self._query_coordinator(state, self._listed))
                 state.now = time.time()
-                if (
-                    is_first
-                ):  # On a slow cluster, those reads would use up the time that a stall needs to show.
+                # On a slow cluster, those reads would use up the time that a stall needs to show.
+                if is_first:
                     self._began_at = state.now
         report = None if self._listed is None else await self._query_coordinator(state, self._listed)
         group = self._listed

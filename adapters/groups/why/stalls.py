@@ -7,8 +7,10 @@ stuck only if records have arrived since the partition was assigned to it.
 
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
+from itertools import pairwise
 from typing import Final
 
+from ktui.adapters.groups.health import FAR_BEHIND_S
 from ktui.adapters.groups.model import NORMAL_TIME_LAG_S
 from ktui.adapters.groups.off_by_one import MIN_OFF_BY_ONE_PARTITIONS, was_at_end
 from ktui.adapters.groups.stall_policy import ALERTS
@@ -99,7 +101,7 @@ def is_busy_elsewhere(parts: Sequence[PartitionFacts], stalled: Sequence[Partiti
     Such a member processes its partitions one after the other and lags on all of them. Lag that has built up since the
     last commit only awaits the next one.
     """
-    return bool(_busy_partitions(parts, stalled, now))
+    return not _unexplained_stalls(parts, stalled, now)
 
 
 def may_only_seem_busy(parts: Sequence[PartitionFacts], now: float) -> bool:
@@ -108,23 +110,50 @@ def may_only_seem_busy(parts: Sequence[PartitionFacts], now: float) -> bool:
     Records with old timestamps look like a backlog until ktui has seen some of them arrive.
     """
     paused = [part for part in parts if has_paused(part, now)]
-    busy = _busy_partitions(parts, paused, now) if paused else []
-    return bool(busy) and all(part.lag <= _SMALL_BACKLOG_COMMITS * part.usual_step for part in busy)
+    if not paused or not is_busy_elsewhere(parts, paused, now):
+        return False
+    busy = _busy_partitions(parts, paused, now)
+    return all(part.lag <= _SMALL_BACKLOG_COMMITS * part.usual_step for part in busy)
 
 
 def _busy_partitions(
     parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts], now: float
 ) -> list[PartitionFacts]:
-    """Return the member's other partitions whose backlog may explain why the `stalled` ones wait.
+    """Return the member's other partitions whose backlog may explain why the `stalled` ones wait."""
+    return [part for part in _advanced_since_stall(parts, stalled, now) if _has_backlog(part, now)]
 
-    A few seconds of lag or one late commit cannot explain a wait of minutes, which takes as much lag as for alerts.
+
+def _unexplained_stalls(
+    parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts], now: float
+) -> Sequence[PartitionFacts]:
+    """Return the `stalled` partitions that have waited for longer than the member's other work explains."""
+    busy = _busy_partitions(parts, stalled, now) if stalled else []
+    if not busy:
+        return stalled
+    if any(_has_just_resumed(part, now) for part in busy):  # Most of the wait was the consumer's outage.
+        return ()
+    lag_s = max(time_lag_s(part, now) for part in busy)
+    return [part for part in stalled if lag_s < _explanatory_lag_s(part, now)]
+
+
+def _explanatory_lag_s(part: PartitionFacts, now: float) -> float:
+    """Return the time lag that another partition needs in order to explain this one's stall.
+
+    A few seconds of lag or one late commit cannot explain a wait of minutes. The problem list ignores other
+    partitions, so its verdict yields to a member that works on records that are about as old as the wait.
     """
-    if any(part.is_listed_as_stuck for part in stalled):
-        return []
-    busy = [part for part in _advanced_since_stall(parts, stalled, now) if _has_backlog(part, now)]
-    if max(_waited_s(part, now) for part in stalled) < ALERTS.min_timeout_s:
-        return busy
-    return [part for part in busy if time_lag_s(part, now) >= NORMAL_TIME_LAG_S]
+    waited_s = _waited_s(part, now)
+    if part.is_listed_as_stuck:
+        return max(NORMAL_TIME_LAG_S, min(waited_s, FAR_BEHIND_S) / 2)
+    return NORMAL_TIME_LAG_S if waited_s >= ALERTS.min_timeout_s else 0.0
+
+
+def _has_just_resumed(part: PartitionFacts, now: float) -> bool:
+    """Return whether the partition's commits have recently resumed after a long gap."""
+    return any(
+        now - after.at < ALERTS.min_timeout_s and after.at - before.at >= NORMAL_TIME_LAG_S
+        for before, after in pairwise(part.moves)
+    )
 
 
 def _has_backlog(part: PartitionFacts, now: float) -> bool:
@@ -187,8 +216,8 @@ def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionF
     off_by_one = is_off_by_one(facts)
     for parts in partitions_by_member(facts):
         unread = (part for part in parts if not (off_by_one and _is_on_last_record(part)))
-        stalled = [part for part in unread if is_stalled(part, facts.now)]
-        if stalled and not is_busy_elsewhere(parts, stalled, facts.now):
+        overdue = [part for part in unread if is_stalled(part, facts.now)]
+        if stalled := _unexplained_stalls(parts, overdue, facts.now):
             blamed = (
                 stalled
                 if _advanced_since_stall(parts, stalled, facts.now)

@@ -25,7 +25,7 @@ from tests.support.pager.real_cases import FAULT_AT
 from tests.support.pager.recording import RecordedCluster
 from tests.support.pager.schedule import Expected, Schedule
 from tests.support.pager.simulation import replay, simulate
-from tests.support.pager.world import DAY, EPOCH, HOUR, MINUTE, Group, WatcherRun, World
+from tests.support.pager.world import DAY, EPOCH, HOUR, MINUTE, Group, Phase, WatcherRun, World
 from tests.support.seeds import chosen_seed
 
 pytestmark = pytest.mark.slow
@@ -124,6 +124,21 @@ def test_slow_attempt_to_read_the_commit_log_leaves_time_to_observe_a_stall(is_s
     found = diagnose_lag(diagnose(group.name, 0, source))
 
     assert [(each.cause, each.partition) for each in found] == [(LagCause.STUCK_RECORD, 0)] * is_stuck
+
+
+@pytest.mark.parametrize("outage_s", [MINUTE, 10 * MINUTE])
+@pytest.mark.parametrize("turn_s", [15, 20])
+def test_restarted_consumer_that_reads_one_partition_after_the_other_is_not_stuck(outage_s, turn_s) -> None:
+    group = Group("billing", 1, partitions=2, per_s=10, commit_s=5)
+    group.reset(-HOUR, 0)
+    group.run(-HOUR)
+    group.stop(-outage_s)
+    speed = outage_s / turn_s
+    group.run(0, speed, is_stuck=True)
+    group.phases.append(Phase(turn_s, group.phase(0).member, tuple(group.positions(turn_s)), (speed, 0.0)))
+    group.run(2 * turn_s, speed)
+
+    assert diagnose_lag(diagnose(group.name, 10, WorldCluster(World({group.name: group})))) == ()
 
 
 @pytest.mark.extended

@@ -134,6 +134,29 @@ def test_diagnosis_reports_the_stall_that_the_problem_list_does_and_since_the_sa
     assert (found.cause, found.partition, found.since) == (LagCause.STUCK_RECORD, 1, problem.since)
 
 
+@pytest.mark.parametrize("waited_s", [90, 280, 1_200])
+def test_listed_stall_is_no_stuck_record_while_the_member_works_on_records_of_that_age(waited_s) -> None:
+    waiting = part(1, end=500, moves=commits(5, 1, 20, NOW - waited_s), unread=unread(20, waited_s))
+    facts = _beside_late_partition(waiting, min(waited_s, 280), 0)
+    seen = GroupPartition(TOPIC, 1, 20, 500, None, status=LagStatus.STALLED, stall=Stall(waited_s, 5.0))
+    watched = GroupDetail("billing", None, (seen,), read_at=NOW, last_member_at=NOW, steady_since=NOW - 3_600)
+    assert assess_group(watched).problems
+
+    found = diagnose_lag(with_known_stalls(facts, watched))
+
+    assert LagCause.STUCK_RECORD not in [each.cause for each in found]
+
+
+def test_long_stall_does_not_put_the_blame_on_a_partition_that_only_awaits_its_turn() -> None:
+    stuck = part(1, end=500, moves=commits(5, 1, 20, NOW - 900), unread=unread(20, 900))
+    waiting = part(2, end=50, moves=commits(5, 1, 20, NOW - 20), unread=unread(20, 20), owner=stuck.owner)
+    facts = _beside_late_partition(stuck, 25, 0)
+
+    found = diagnose_lag(replace(facts, partitions=(*facts.partitions, waiting)))
+
+    assert [each.partition for each in found if each.cause is LagCause.STUCK_RECORD] == [1]
+
+
 def test_unknown_cause_still_names_the_partition_whose_offset_has_stopped() -> None:
     stopped = part(4, end=419, committed=1, unread=unread(1, 900), seen_from=NOW - 12)
     facts = group(stopped, unknown={"group history": FailureReason("timed out")})
