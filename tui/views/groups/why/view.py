@@ -54,6 +54,8 @@ PERIOD_S: Final = 2.0
 RESPONSE_TIMEOUT_S: Final = 5.0
 MAX_DIAGNOSIS_AGE_S: Final = 10.0
 """The age after which a diagnosis from an earlier visit is no longer shown."""
+_MAX_KEPT_S: Final = 30.0
+"""How long findings are kept without fresh offsets. A coordinator can take minutes to load its groups."""
 _INDENT: Final = TextRun("   ")
 _MAX_KEY_BYTES: Final = 20
 
@@ -67,8 +69,20 @@ class LagDiagnosis(NamedTuple):
 
     def or_previous(self, previous: LagDiagnosis | None) -> LagDiagnosis:
         """Keep the previous findings while a broker's response is late, because missing offsets disprove nothing."""
-        is_blind = self.facts.is_awaited and not self.found
-        return previous if is_blind and previous is not None and previous.found else self
+        if previous is None or not previous.found or self.found or not self.facts.is_awaited:
+            return self
+        is_recent = self.facts.now - previous.facts.now < _MAX_KEPT_S
+        return previous if is_recent and not self._has_moved_on_from(previous) else self
+
+    def _has_moved_on_from(self, previous: LagDiagnosis) -> bool:
+        """Return whether the coordinator reports another state, or a commit on a partition that had a finding."""
+        named = {(finding.topic, finding.partition) for finding in previous.found}
+        before = {part.key: part.committed for part in previous.facts.partitions if part.key in named}
+        return self.facts.state not in (None, previous.facts.state) or any(
+            part.committed not in (None, before[part.key])
+            for part in self.facts.partitions
+            if part.key in before
+        )
 
 
 class CausesView(PageTabView, DetailedTableView):

@@ -105,6 +105,25 @@ async def test_cause_stays_while_a_broker_is_late_and_goes_once_offsets_disprove
         await ui.until(lambda: "The group is not lagging" in ui.text)
 
 
+@pytest.mark.parametrize(
+    "late",
+    [
+        pytest.param(group(part(1, committed=50)), id="the-offset-moved"),
+        pytest.param(group(part(1, committed=7), state="PreparingRebalance"), id="the-state-changed"),
+        pytest.param(GroupFacts("billing", STUCK.now + 60), id="the-coordinator-keeps-loading"),
+    ],
+)
+async def test_outdated_cause_goes_although_a_broker_is_late(
+    responses: list[GroupFacts | AdapterError], late: GroupFacts
+) -> None:
+    async with console(small(), cluster=CLUSTER) as ui:
+        await open_causes(ui)
+        await ui.until(lambda: "stuck on one record" in ui.text)
+        responses[:] = [replace(late, is_awaited=True)]
+        await ui.pass_time(3)
+        await ui.until(lambda: "stuck on one record" not in ui.text)
+
+
 async def test_lag_diagnosis_can_be_opened_from_the_overview_during_a_broker_outage(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
