@@ -67,6 +67,13 @@ EXPECTED: Final = (
         "topic keys", "keys.(key|key_base64|partitions?)", "Equally frequent keys appear as they were fetched"
     ),
     Expected("topic (list|describe)", "max_replication_factor", "A new field", _is_new, until="0.8.0"),
+    Expected(
+        "group (list|describe)",
+        "groups.(status|catch_up_s)",
+        "They can be unknown beside a partition without an offset",
+        lambda old, new: old in ("OK", 0) and new is None,
+        until="0.8.0",
+    ),
     Expected("topic restore", "harms", "A restore can have harms", _is_new, until="0.8.0"),
     Expected(
         "topic create",
