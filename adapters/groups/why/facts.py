@@ -206,6 +206,11 @@ class PartitionFacts:
         waiting_since = min(now, max(self.waiting_since, seen_at))
         return stall_start(waiting_since, self.moved_at, written_at)
 
+    def may_have_stalled_earlier(self, now: float) -> bool:
+        """Return whether the stall's start is only the start of the known history, which its first commit can be."""
+        is_dated_by_record = self.unread is not None and self.stalled_since(now) == self.unread.at
+        return len(self.moves) <= 1 and not is_dated_by_record and not self.is_listed_as_stuck
+
     def is_dated_ahead(self, now: float) -> bool:
         """Return whether the first unread record has a timestamp in the future, which says nothing about its age."""
         return self.unread is not None and (self.unread.at or 0.0) > now + CLOCK_SKEW_S

@@ -48,6 +48,8 @@ class StuckRecordEvidence:
     """Whether they stopped on several partitions at once, which one bad record in each is unlikely to explain."""
     open_session_s: float | None = None
     """The member's session timeout, set only if the member could have died without being removed yet."""
+    may_be_older: bool = False
+    """Whether the stall may have begun before the finding's start time."""
 
 
 @frozen

@@ -5,16 +5,18 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.health import stalled_since
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
 from ktui.adapters.groups.verdict import is_stuck
 from ktui.adapters.groups.why.churn import flapping_members, may_be_flapping
 from ktui.adapters.groups.why.facts import GroupFacts, PartitionFacts
-from ktui.adapters.groups.why.rules import REBALANCE_S, may_end_soon
+from ktui.adapters.groups.why.rules import REBALANCE_S, diagnose_lag, may_end_soon
 from ktui.adapters.groups.why.stalls import (
     LONG_PAUSE_S,
     has_paused,
     is_busy_elsewhere,
+    is_off_by_one,
     is_stalled,
     may_only_seem_busy,
     partitions_by_member,
@@ -39,6 +41,9 @@ _CHURN_WINDOW_S: Final = 8.0
 _WAITING: Final = (LagStatus.STALLED, LagStatus.OPEN_TRANSACTION)
 _OTHER_STALLS: Final = (LagStatus.STOPPED, LagStatus.BEYOND_END)
 """The statuses of stalls that are not about a record."""
+
+type PartitionPosition = tuple[TopicPartition, int | None]
+"""A partition and its committed offset."""
 
 
 def with_known_stalls(facts: GroupFacts, watched: GroupDetail | None) -> GroupFacts:
@@ -101,6 +106,17 @@ def is_inconclusive(facts: GroupFacts) -> bool:
         or any(_may_fall_behind(parts, facts.now) for parts in partitions_by_member(facts))
         or is_undecided(facts)
     )
+
+
+def pauses_without_cause(facts: GroupFacts) -> set[PartitionPosition]:
+    """Return the positions at which members have paused, if the diagnosis has no cause to report.
+
+    The lag elsewhere that excuses such a pause may be gone soon.
+    """
+    paused = [part for part in facts.partitions if part.owner is not None and has_paused(part, facts.now)]
+    if not paused or facts.standby_of is not None or is_off_by_one(facts) or diagnose_lag(facts):
+        return set()
+    return {(part.key, part.committed) for part in paused}
 
 
 def _may_be_stalled(facts: GroupFacts, parts: Sequence[PartitionFacts]) -> bool:

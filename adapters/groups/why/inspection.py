@@ -32,7 +32,12 @@ from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.uncommitted import find_uncommitted, may_hold_records
 from ktui.adapters.groups.why.facts import BrokerIssue, GroupFacts, OffsetMove, PartitionFacts, Roster
 from ktui.adapters.groups.why.history import GroupPartitionHistory, MemberHistory, member_identities
-from ktui.adapters.groups.why.inconclusive import MAX_INSPECTION_S, is_inconclusive
+from ktui.adapters.groups.why.inconclusive import (
+    MAX_INSPECTION_S,
+    PartitionPosition,
+    is_inconclusive,
+    pauses_without_cause,
+)
 from ktui.adapters.groups.why.inspector import PartitionInspector
 from ktui.adapters.groups.why.offsets import PartitionBounds, fetch_bounds, fetch_past_ends
 
@@ -77,6 +82,7 @@ class GroupInspection:
         self._commits_from = self._began_at
         """The time from which all commits are known."""
         self._parts: dict[TopicPartition, GroupPartitionHistory] = {}
+        self._open_pauses: set[PartitionPosition] = set()
         self._members = MemberHistory()
         self._unknown: dict[str, FailureReason] = {}
         self._unresponsive_since: dict[tuple[int | None, bool], float] = {}
@@ -150,12 +156,23 @@ class GroupInspection:
         `waits` is called once if more than one poll is needed. Raises AdapterError.
         """
         facts = await self.poll()
-        if is_inconclusive(facts) and longest_s:
+        if self._needs_more_polls(facts) and longest_s:
             waits()
-        while is_inconclusive(facts) and facts.watched_s < longest_s:
+        while self._needs_more_polls(facts) and facts.watched_s < longest_s:
             await asyncio.sleep(PERIOD_S)
             facts = await self.poll()
         return facts
+
+    def _needs_more_polls(self, facts: GroupFacts) -> bool:
+        """Return whether the diagnosis is inconclusive, or a pause for which it once had no cause continues.
+
+        A later finding does not end that wait: a consumer looks stuck for a moment when it turns to the next partition.
+        """
+        if is_inconclusive(facts):
+            return True
+        self._open_pauses &= {(part.key, part.committed) for part in facts.partitions}
+        self._open_pauses |= pauses_without_cause(facts)
+        return bool(self._open_pauses) and facts.watched_s < MAX_INSPECTION_S
 
     # The coordinator
 

@@ -298,6 +298,7 @@ def find_stuck_records(facts: GroupFacts) -> Iterator[Finding]:
                 has_left=has_left,
                 may_have_hung=has_left and len(stuck) > 1,
                 open_session_s=part.session_s if may_have_died else None,
+                may_be_older=part.may_have_stalled_earlier(facts.now),
             ),
             part.topic,
             part.index,

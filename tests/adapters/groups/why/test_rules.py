@@ -3,12 +3,14 @@
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import accumulate
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.common.failure_reason import FailureReason
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus, Stall
 from ktui.adapters.groups.problems import assess_group
+from ktui.adapters.groups.why import inspection
 from ktui.adapters.groups.why.facts import (
     BrokerIssue,
     GroupFacts,
@@ -28,6 +30,7 @@ from ktui.adapters.groups.why.finding import (
     ThroughputEvidence,
 )
 from ktui.adapters.groups.why.inconclusive import is_inconclusive, with_known_stalls
+from ktui.adapters.groups.why.inspection import GroupInspection
 from ktui.adapters.groups.why.rules import diagnose_lag
 from ktui.adapters.groups.why.stalls import uses_manual_assignment
 from ktui.tui.views.groups.why.explanations import explain_finding, no_cause_message
@@ -157,11 +160,46 @@ def test_long_stall_does_not_put_the_blame_on_a_partition_that_only_awaits_its_t
     assert [each.partition for each in found if each.cause is LagCause.STUCK_RECORD] == [1]
 
 
+async def _settle(monkeypatch: pytest.MonkeyPatch, *polls: GroupFacts) -> GroupFacts:
+    """Observe a group whose polls are 10 s apart. The last one repeats."""
+    watching = GroupInspection(Mock(), Mock(), "billing", timeout_s=5)
+    timed = [replace(polls[min(step, len(polls) - 1)], watched_s=10.0 * step) for step in range(7)]
+    monkeypatch.setattr(watching, "poll", AsyncMock(side_effect=timed))
+    monkeypatch.setattr(inspection, "PERIOD_S", 0)
+    return await watching.until_settled()
+
+
+async def test_stall_without_a_cause_is_observed_until_it_ends_or_the_time_is_up(monkeypatch) -> None:
+    stopped = part(1, end=500, moves=commits(5, 1, 20, NOW - 120), unread=unread(20, 120))
+    excused = _beside_late_partition(stopped, 40, 0)
+    stuck = _beside_late_partition(stopped, 0, 0)
+    resumed = group(part(1, end=500, committed=500))
+    assert diagnose_lag(excused) == ()
+
+    assert only(await _settle(monkeypatch, excused, excused, stuck)).cause is LagCause.STUCK_RECORD
+    assert (await _settle(monkeypatch, excused)).watched_s == 60
+    assert (await _settle(monkeypatch, stuck)).watched_s == 0
+    # A consumer that turns from one partition to the next looks stuck until it commits there.
+    turned = await _settle(monkeypatch, excused, stuck, resumed)
+    assert (diagnose_lag(turned), turned.watched_s) == ((), 20)
+
+
+@pytest.mark.parametrize(
+    ("moves", "age_s", "duration"),
+    [((), 600, "for at least 52s,"), ((), 40, "for 40s,"), (commits(1, 1, 7, NOW - 40), 600, "for 40s,")],
+)
+def test_stall_that_began_before_the_observation_has_lasted_at_least_that_long(
+    moves, age_s, duration
+) -> None:
+    stuck = part(end=50, committed=7, moves=moves, unread=unread(7, age_s), seen_from=NOW - 52)
+    assert duration in explain_finding(only(group(stuck)), NOW)
+
+
 def test_unknown_cause_still_names_the_partition_whose_offset_has_stopped() -> None:
     stopped = part(4, end=419, committed=1, unread=unread(1, 900), seen_from=NOW - 12)
     facts = group(stopped, unknown={"group history": FailureReason("timed out")})
     assert no_cause_message(facts) == (
-        "It is unknown why 418 records are waiting. The offset of orders-4 has not moved for 12s."
+        "It is unknown why 418 records are waiting. The offset of orders-4 has not moved for at least 12s."
     )
 
 
@@ -204,7 +242,7 @@ def test_group_is_not_stuck_if_it_has_paused_for_less_than_its_last_commit_inter
     new = part(end=400, moves=twice, unread=unread(240, 200))
     assert diagnose_lag(group(new)) == ()
     once = only(group(part(end=400, moves=twice[1:], unread=unread(240, 200))))
-    assert once.evidence == StuckRecordEvidence(160, "reader", is_pause_known=False)
+    assert once.evidence == StuckRecordEvidence(160, "reader", is_pause_known=False, may_be_older=True)
 
 
 @pytest.mark.parametrize("age_s", [2, 25])

@@ -173,7 +173,8 @@ def _explain_member_churn(observed: MemberChurnEvidence) -> str:
 def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: float) -> str:
     """Explain that a consumer is stuck on a record or has never committed, with any caveats."""
     subject = "The consumer" if observed.client is None else f"Client {safe(observed.client)}"
-    duration = "" if finding.since is None else f" for {age(now - finding.since)}"
+    at_least = "at least " if observed.may_be_older else ""
+    duration = "" if finding.since is None else f" for {at_least}{age(now - finding.since)}"
     backlog = f"{counted(observed.unread, 'record')} {_waiting_phrase(observed.unread)}"
     blocked = (
         f" This also blocks {_format_partition_list(observed.waiting)} on the same consumer."
@@ -473,7 +474,8 @@ def _lag_message(facts: GroupFacts) -> str | None:
 
 def _describe_pause(part: PartitionFacts, now: float) -> str:
     for_s = now - (part.stalled_since(now) or part.moved_at)
-    return f"The offset of {safe(part.topic)}-{part.index} has not moved for {age(for_s)}"
+    at_least = "at least " if part.may_have_stalled_earlier(now) else ""
+    return f"The offset of {safe(part.topic)}-{part.index} has not moved for {at_least}{age(for_s)}"
 
 
 def _unmatched_subscription_message(facts: GroupFacts) -> str | None:
