@@ -24,17 +24,26 @@ def list_columns(details: Mapping[str, GroupDetail] | None) -> list[Column[Group
 
     def lag_column(title: str, field: str, text: Callable[[GroupDetail | None], str]) -> Column[GroupListing]:
         def value(group: GroupListing) -> object:
-            # Unlike JSON, CSV cannot mark 0 as a lower bound.
+            # A lower bound of 0 says nothing, and a script would take it for a group that has caught up.
             detail = known.get(group.name)
             return None if detail and detail.may_hide_all_lag else list_row_document(group, detail)[field]
 
         return replace(detail_column(title, field, text), value=value)
+
+    def is_lower_bound(group: GroupListing) -> bool | None:
+        detail = known.get(group.name)
+        return (
+            None
+            if detail is None or detail.lag is None or detail.may_hide_all_lag
+            else bool(detail.uncommitted)
+        )
 
     lag_columns = (
         detail_column("MEMBERS", "members", lambda detail: resolve_placeholder(members_cell(detail).text)),
         lag_column("LAG", "lag", _lag_text),
         lag_column("TIME LAG", "behind_s", lambda detail: time_lag_cell(detail).text),
         *csv_only("status"),
+        Column("", "lag_is_lower_bound", lambda _: "", value=is_lower_bound, in_table=False),
     )
     return [
         Column("GROUP", "name", lambda group: safe(quote_if_padded(group.name))),

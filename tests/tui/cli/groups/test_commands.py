@@ -1,3 +1,4 @@
+import csv
 import json
 from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import asynccontextmanager
@@ -119,11 +120,22 @@ async def test_no_format_calls_a_group_caught_up_beside_a_partition_without_an_o
     await list_groups(ConnectionConfig(), ["archiver"], with_lag=True, as_json=False)
     assert capsys.readouterr().out.split()[-3:] == ["?", "?", "Empty"]
     await list_groups(ConnectionConfig(), ["archiver"], with_lag=True, as_json=False, as_csv=True)
-    assert capsys.readouterr().out.splitlines()[-1].endswith(",Empty,0,,,")
+    assert capsys.readouterr().out.splitlines()[-1].endswith(",Empty,0,,,,")
     await list_groups(ConnectionConfig(), ["archiver"], with_lag=True, as_json=True)
     (group,) = document(capsys)["groups"]
     assert (group["status"], group["catch_up_s"]) == (None, None)
     assert (group["lag"], group["uncommitted"]) == (0, [{"topic": "orders", "partition": 1}])
+
+
+@pytest.mark.parametrize(("uncommitted", "mark"), [((("orders", 1),), "true"), ((), "false")])
+async def test_csv_marks_a_lag_that_is_a_lower_bound(capsys, monkeypatch, uncommitted, mark) -> None:
+    lagging = detail("archiver", part(0, 9, 49, status=LagStatus.OK, member=None), members=())
+    monkeypatch.setitem(globals(), "ARCHIVER", replace(lagging, uncommitted=uncommitted))
+
+    await list_groups(ConnectionConfig(), ["archiver"], with_lag=True, as_json=False, as_csv=True)
+
+    (row,) = csv.DictReader(capsys.readouterr().out.splitlines())
+    assert (row["lag"], row["lag_is_lower_bound"]) == ("40", mark)
 
 
 async def test_group_describe_does_not_call_a_group_missing_while_its_coordinator_loads(

@@ -136,7 +136,7 @@ HEADERS = {
     "group list": (
         groups.list_columns({}),
         "GROUP,TYPE,COORDINATOR,MEMBERS,LAG,TIME LAG,STATE",
-        "name,type,protocol,coordinator,state,members,lag,behind_s,status",
+        "name,type,protocol,coordinator,state,members,lag,behind_s,status,lag_is_lower_bound",
     ),
     "broker list": (
         brokers._list_columns(SNAPSHOT, ()),
