@@ -57,12 +57,14 @@ def short_effect(impact: ProblemImpact, width: int | None = None) -> str:
     parts: list[str] = []
     for count, state in impact_counts(impact):
         quantity = counted(count, "partition") if state == "offline" else number(count)
+        # Without the count, one offline partition would read as an offline topic.
+        label, separator = (f"{number(count)} offline", ": ") if state == "offline" else (state, " ")
         if topic is None or parts:
             parts.append(f"{quantity} {state}")
-        elif width is None or text_width(f"{topic} {state}") <= width:
-            parts.append(f"{topic} {state}")
-        elif (room := width - len(f"{state}: , …")) >= MIN_NAME_WIDTH:
-            parts.append(f"{state}: {cut_start(topic, room)}")
+        elif width is None or text_width(topic + separator + label) <= width:
+            parts.append(topic + separator + label)
+        elif (room := width - len(f"{label}: , …")) >= MIN_NAME_WIDTH:
+            parts.append(f"{label}: {cut_start(topic, room)}")
         else:
             parts.append(f"{number(count)} {state}")
     text = ", ".join(parts)

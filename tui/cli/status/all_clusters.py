@@ -325,7 +325,9 @@ def _status_row(status: ProfileStatus) -> tuple[str, ...]:
         critical = sum(problem.severity is Severity.RED for problem in others)
         note = "" if problems.leading is problems.worst else f" ({number(critical)} critical)"
         summary.append(counted(len(others), "more problem") + note)
-    summary += [f"unknown: {format_unknown_areas(problems)}"] if problems.not_known else []
+    if problems.not_known:
+        unknown = f"unknown: {format_unknown_areas(problems)}"
+        summary.append(unknown if summary else f"none found ({unknown})")
     brokers = _broker_counts(status.report)
     no_controller = "none" if snapshot.has_no_controller else UNKNOWN
     return (

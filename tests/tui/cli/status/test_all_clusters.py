@@ -131,7 +131,7 @@ def test_unhealthy_cluster_is_listed_first_and_sets_the_exit_code(tmp_path: Path
         ["b", "-", "critical"],
         ["a", "-", "partly"],
     )
-    assert "unknown: " in second
+    assert "none found (unknown: " in second
     assert "nearly full" in first
 
 
