@@ -19,7 +19,7 @@ STEPS = (
     ("tab", "tab brokers"),
     ("9", "3/3 voters caught up"),
     ("4", "Partitions  "),
-    ("5", "27 at min ISR, 35 under-replicated"),
+    ("5", "29 at min ISR, 37 under-replicated"),
     ("7", "changes since"),
     ("3", "MSG/S"),
     ("c", "Messages per second: "),
