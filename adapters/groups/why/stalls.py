@@ -13,7 +13,7 @@ from typing import Final
 from ktui.adapters.groups.health import FAR_BEHIND_S
 from ktui.adapters.groups.model import NORMAL_TIME_LAG_S
 from ktui.adapters.groups.off_by_one import MIN_OFF_BY_ONE_PARTITIONS, was_at_end
-from ktui.adapters.groups.stall_policy import ALERTS
+from ktui.adapters.groups.stall_policy import ALERTS, DIAGNOSIS
 from ktui.adapters.groups.why.churn import flapping_members
 from ktui.adapters.groups.why.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.why.last_commit import has_outlasted_members
@@ -149,9 +149,12 @@ def _explanatory_lag_s(part: PartitionFacts, now: float) -> float:
 
 
 def _has_just_resumed(part: PartitionFacts, now: float) -> bool:
-    """Return whether the partition's commits have recently resumed after a long gap."""
+    """Return whether the partition's commits have recently resumed after a gap that is unusually long for it."""
+    # `usual_pause_s` would not do, because it grows with an outage that ktui has observed.
+    usual_s = DIAGNOSIS.logged_pause_s([move.at for move in part.moves], part.seen_from)
+    long_gap_s = max(NORMAL_TIME_LAG_S, _LONG_PAUSE_FACTOR * (usual_s or 0))
     return any(
-        now - after.at < ALERTS.min_timeout_s and after.at - before.at >= NORMAL_TIME_LAG_S
+        now - after.at < ALERTS.min_timeout_s and after.at - before.at >= long_gap_s
         for before, after in pairwise(part.moves)
     )
 
@@ -236,7 +239,7 @@ def _stuck_without_members(facts: GroupFacts) -> dict[PartitionFacts, tuple[Part
         stalled = [part for part in parts if is_stalled(part, now)]
         advanced = _advanced_since_stall(parts, stalled, now) if stalled else []
         is_running = any(now - part.moved_at < part.stall_timeout_s for part in advanced)
-        return dict.fromkeys(stalled, ()) if is_running and not is_busy_elsewhere(parts, stalled, now) else {}
+        return dict.fromkeys(_unexplained_stalls(parts, stalled, now), ()) if is_running else {}
     # Members that went on committing elsewhere after a topic's last commit may have dropped that topic.
     latest = max((part.moved_at for part in parts), default=0.0)
     topics = {part.topic for part in parts if part.moves and latest - part.moved_at < part.stall_timeout_s}

@@ -150,14 +150,27 @@ def test_listed_stall_is_no_stuck_record_while_the_member_works_on_records_of_th
     assert LagCause.STUCK_RECORD not in [each.cause for each in found]
 
 
-def test_long_stall_does_not_put_the_blame_on_a_partition_that_only_awaits_its_turn() -> None:
+@pytest.mark.parametrize("is_member", [True, False])
+def test_long_stall_does_not_put_the_blame_on_a_partition_that_only_awaits_its_turn(is_member) -> None:
     stuck = part(1, end=500, moves=commits(5, 1, 20, NOW - 900), unread=unread(20, 900))
-    waiting = part(2, end=50, moves=commits(5, 1, 20, NOW - 20), unread=unread(20, 20), owner=stuck.owner)
-    facts = _beside_late_partition(stuck, 25, 0)
+    waiting = part(2, end=50, moves=commits(5, 1, 20, NOW - 20), unread=unread(20, 20))
+    parts = (*_beside_late_partition(stuck, 25, 0).partitions, waiting)
+    owned = (replace(each, owner=stuck.owner if is_member else None) for each in parts)
 
-    found = diagnose_lag(replace(facts, partitions=(*facts.partitions, waiting)))
+    found = diagnose_lag(group(*owned, commits_without_members=not is_member))
 
     assert [each.partition for each in found if each.cause is LagCause.STUCK_RECORD] == [1]
+
+
+@pytest.mark.parametrize("commit_s", [30, 60])
+def test_long_commit_interval_is_no_outage_that_excuses_a_stall(commit_s) -> None:
+    stuck = part(1, end=500, moves=commits(commit_s, 1, 240, NOW - 1_800), unread=unread(240, 1_800))
+    moves = commits(commit_s, 1, 300, NOW - 2)
+    late = part(0, ends=end_offset_samples(1, 317), moves=moves, unread=unread(300, 17), owner=stuck.owner)
+
+    found = only(group(late, stuck))
+
+    assert (found.cause, found.partition) == (LagCause.STUCK_RECORD, 1)
 
 
 async def _settle(monkeypatch: pytest.MonkeyPatch, *polls: GroupFacts) -> GroupFacts:
