@@ -37,7 +37,7 @@ async def main():
         await ui.until(lambda: "LETTERS↓" in ui.text and "audit.log" in ui.lines[4])
         Path("table.txt").write_text(ui.text)
         await ui.command("export csv")
-        await ui.until(lambda: "4 rows" in ui.text)
+        await ui.until(lambda: "Written to" in ui.text)  # The rest wraps where the path ends.
         await ui.press("question_mark", "tab")
         await ui.until(lambda: "Legend" in ui.text)
         Path("help.txt").write_text(ui.text)
