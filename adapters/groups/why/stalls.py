@@ -132,7 +132,7 @@ def _unexplained_stalls(
         return stalled
     if any(_has_just_resumed(part, now) for part in busy):  # Most of the wait was the consumer's outage.
         return ()
-    lag_s = max(time_lag_s(part, now) for part in busy)
+    lag_s = max(_backlog_s(part, now) for part in busy)
     return [part for part in stalled if lag_s < _explanatory_lag_s(part, now)]
 
 
@@ -160,7 +160,12 @@ def _has_just_resumed(part: PartitionFacts, now: float) -> bool:
 
 
 def _has_backlog(part: PartitionFacts, now: float) -> bool:
-    return has_paused(part, now) or time_lag_s(part, now) - (now - part.moved_at) >= BEHIND_S
+    return has_paused(part, now) or _backlog_s(part, now) >= BEHIND_S
+
+
+def _backlog_s(part: PartitionFacts, now: float) -> float:
+    """Return the time lag, without the part that only awaits a commit that is not yet overdue."""
+    return time_lag_s(part, now) - (0.0 if has_paused(part, now) else now - part.moved_at)
 
 
 def _waited_s(part: PartitionFacts, now: float) -> float:
@@ -219,7 +224,9 @@ def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionF
     off_by_one = is_off_by_one(facts)
     for parts in partitions_by_member(facts):
         unread = (part for part in parts if not (off_by_one and _is_on_last_record(part)))
-        overdue = [part for part in unread if is_stalled(part, facts.now)]
+        overdue = [
+            part for part in unread if is_stalled(part, facts.now) and not _awaits_first_commit(facts, part)
+        ]
         if stalled := _unexplained_stalls(parts, overdue, facts.now):
             blamed = (
                 stalled
@@ -229,6 +236,16 @@ def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionF
             waiting = tuple(set(stalled) - set(blamed))
             found |= dict.fromkeys(blamed, waiting)
     return found
+
+
+def _awaits_first_commit(facts: GroupFacts, part: PartitionFacts) -> bool:
+    """Return whether the partition's member joined too recently to have missed a commit, as after a restart."""
+    return part.owner is not None and any(
+        facts.now - after.at < _long_pause_s(part)
+        and part.owner.id in after.members
+        and part.owner.id not in before.members
+        for before, after in pairwise(facts.rosters)
+    )
 
 
 def _stuck_without_members(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionFacts, ...]]:

@@ -162,15 +162,36 @@ def test_long_stall_does_not_put_the_blame_on_a_partition_that_only_awaits_its_t
     assert [each.partition for each in found if each.cause is LagCause.STUCK_RECORD] == [1]
 
 
-@pytest.mark.parametrize("commit_s", [30, 60])
-def test_long_commit_interval_is_no_outage_that_excuses_a_stall(commit_s) -> None:
+@pytest.mark.parametrize(("commit_s", "committed_s"), [(30, 2), (30, 28), (60, 2), (60, 58)])
+def test_long_commit_interval_is_no_outage_that_excuses_a_stall(commit_s, committed_s) -> None:
     stuck = part(1, end=500, moves=commits(commit_s, 1, 240, NOW - 1_800), unread=unread(240, 1_800))
-    moves = commits(commit_s, 1, 300, NOW - 2)
-    late = part(0, ends=end_offset_samples(1, 317), moves=moves, unread=unread(300, 17), owner=stuck.owner)
+    moves = commits(commit_s, 1, 300, NOW - committed_s)
+    ends = end_offset_samples(1, 315 + committed_s)
+    late = part(0, ends=ends, moves=moves, unread=unread(300, 15 + committed_s), owner=stuck.owner)
 
     found = only(group(late, stuck))
 
     assert (found.cause, found.partition) == (LagCause.STUCK_RECORD, 1)
+
+
+@pytest.mark.parametrize(("joined_s", "is_stuck"), [(35, False), (100, True)])
+def test_restarted_consumer_is_stuck_only_once_its_first_commit_is_overdue(joined_s, is_stuck) -> None:
+    waiting = part(end=900, moves=commits(60, 1, 240, NOW - 600), unread=unread(240, 600))
+    rosters = (Roster(NOW - 550, {}), Roster(NOW - joined_s, {waiting.owner.id: "reader"}))
+
+    found = diagnose_lag(group(waiting, rosters=rosters))
+
+    assert [each.cause for each in found] == [LagCause.STUCK_RECORD] * is_stuck
+
+
+def test_outage_that_was_observed_still_excuses_the_partition_that_is_read_second() -> None:
+    waiting = part(1, end=900, moves=commits(5, 1, 240, NOW - 620), unread=unread(240, 620))
+    moves = (*commits(5, 1, 240, NOW - 620), OffsetMove(NOW - 2, 840))
+    first = part(0, ends=end_offset_samples(1, 860), moves=moves, unread=unread(840, 20), owner=waiting.owner)
+
+    found = diagnose_lag(group(replace(first, usual_pause_s=618), waiting))
+
+    assert LagCause.STUCK_RECORD not in [each.cause for each in found]
 
 
 async def _settle(monkeypatch: pytest.MonkeyPatch, *polls: GroupFacts) -> GroupFacts:
