@@ -146,7 +146,7 @@ class KeyTest:
         if self.hex is not None:
             self._has_digits(self.hex, record, key)
         similar = None if self.has_matched else self.similar
-        is_near = similar is not None and similar.literal in key and bool(similar.may_be_in(key))
+        is_near = similar is not None and bool(similar.may_be_in(key))
         if self._fits and not is_near and self._cannot_match(key) and not _has_id_header(record):
             return False
         if self._shortcuts.is_undecoded(key) and not (

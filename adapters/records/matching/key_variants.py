@@ -36,23 +36,22 @@ class SimilarKeys:
         self._normal = _normalize(self._text)
         self.needles: list[bytes] = []
         """Byte strings of which a similar key contains one, as does a key with the typed one in a wrapper."""
-        self.literal = b""
-        """Bytes that every such key contains, which is the quickest test. A UUID has none, because case varies."""
+        self._literal = b""
         pattern = rb"(?!)"
         if isinstance(self._normal, UUID):
             digits = self._normal.hex[_UUID_END].encode()
             self.needles = [digits, digits.upper()]
             pattern = b"(?i)" + digits
         elif self._normal:
-            self.literal = self._normal.encode("utf-8", "replace")
-            self.needles = [self.literal]
-            pattern = _AS_WHOLE_WORD % {b"text": re.escape(self.literal)}
+            self._literal = self._normal.encode("utf-8", "replace")
+            self.needles = [self._literal]
+            pattern = _AS_WHOLE_WORD % {b"text": re.escape(self._literal)}
         self.may_be_in = re.compile(pattern).search
         """A quick test of the stored bytes of one key or many, which rules out more than the needles do."""
 
     def find(self, key: bytes, reading: DecodedText | None) -> str | None:
         """Return the similar text in a stored key, which is displayed as `reading`, or None if it has none."""
-        if reading is not None and reading.form in NUMBER_FORMS and not key.startswith(self.literal):
+        if reading is not None and reading.form in NUMBER_FORMS and not key.startswith(self._literal):
             return None  # The Long 49 is stored as zeros and the character "1".
         values = [key.decode("utf-8", "replace"), *(layers(key_value(reading)) if reading else ())]
         texts = (value for value in values if isinstance(value, str) and value != self._text)
