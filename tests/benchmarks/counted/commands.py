@@ -107,7 +107,8 @@ def command(words: str, pattern: str, matches: int = 1, *, with_imports: bool = 
 
 def _tail(ktui: Process, topic: str, *options: str, codes: Container[int] = (0,)) -> tuple[Counts, str]:
     """Measure a tail without the imports that all tails need."""
-    ktui.run("tail", "few", "--key", text_key(1).decode(), "--json", *BOOTSTRAP)
+    for _ in range(2):  # The second run's garbage collection scans what the first one imported.
+        ktui.run("tail", "few", "--key", text_key(1).decode(), "--json", *BOOTSTRAP)
     with ktui.measure(round_trips=True) as counts:
         output = ktui.run("tail", topic, *options, *(() if "-p" in options else BOOTSTRAP), codes=codes)
     return counts, output
