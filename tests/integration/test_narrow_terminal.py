@@ -19,8 +19,8 @@ WITHOUT_TABLES = (
     "completion", "connector describe", "connector validate", "demo", "events", "help", "produce", "record", "replay",
     "sandbox", "schema check", "schema diff", "schema show", "serve", "topic backup", "topic export", "watch",
 )  # fmt: skip
-UNBREAKABLE = re.compile(r" *(\S+|\W*ktui [a-z-].*)")
-"""A line with one word or one command, which must survive being copied."""
+UNBREAKABLE = re.compile(r" *(\S+|--[a-z-]+ \S+|\W*ktui [a-z-].*)")
+"""A line with one word, one option and its value, or one command, which must survive being copied."""
 
 
 @pytest.fixture(scope="module")
