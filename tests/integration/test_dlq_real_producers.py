@@ -177,7 +177,7 @@ def test_dlq_redrive_plan_warns_of_duplicates_if_it_lacks_permission_to_use_tran
     write(
         servers,
         (
-            Written("orders-dlt", 0, b"k", b"%d" % n, spring_headers("orders", 0, n, "X", "no"))
+            Written("orders-dlt", 0, b"k%d" % n, b"%d" % n, spring_headers("orders", 0, n, "X", "no"))
             for n in range(60)
         ),
     )
