@@ -164,7 +164,7 @@ def _has_backlog(part: PartitionFacts, now: float) -> bool:
 
 
 def _backlog_s(part: PartitionFacts, now: float) -> float:
-    """Return the time lag, without the part that only awaits a commit that is not yet overdue."""
+    """Return the time lag, excluding the time since the last commit unless the next one is overdue."""
     return time_lag_s(part, now) - (0.0 if has_paused(part, now) else now - part.moved_at)
 
 
@@ -224,9 +224,9 @@ def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionF
     off_by_one = is_off_by_one(facts)
     for parts in partitions_by_member(facts):
         unread = (part for part in parts if not (off_by_one and _is_on_last_record(part)))
-        overdue = [
-            part for part in unread if is_stalled(part, facts.now) and not _awaits_first_commit(facts, part)
-        ]
+        overdue = [part for part in unread if is_stalled(part, facts.now)]
+        if not overdue or _awaits_first_commit(facts, parts, overdue):
+            continue
         if stalled := _unexplained_stalls(parts, overdue, facts.now):
             blamed = (
                 stalled
@@ -238,14 +238,26 @@ def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionF
     return found
 
 
-def _awaits_first_commit(facts: GroupFacts, part: PartitionFacts) -> bool:
-    """Return whether the partition's member joined too recently to have missed a commit, as after a restart."""
-    return part.owner is not None and any(
-        facts.now - after.at < _long_pause_s(part)
-        and part.owner.id in after.members
-        and part.owner.id not in before.members
+def _awaits_first_commit(
+    facts: GroupFacts, parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts]
+) -> bool:
+    """Return whether the member of these partitions has restarted too recently to have missed a commit.
+
+    Only its first return during the stall counts, because a poison record can make it crash again and again.
+    """
+    owner = parts[0].owner
+    if owner is None or not facts.rosters:
+        return False
+    client = facts.rosters[-1].members.get(owner.id)
+    since = max(part.stalled_since(facts.now) or facts.now for part in stalled)
+    joins = (
+        after.at
         for before, after in pairwise(facts.rosters)
+        if after.at > since and client in map(after.members.get, after.members.keys() - before.members.keys())
     )
+    # The pauses of a quiet partition reflect its traffic, not the commit interval.
+    pause_s = min((_long_pause_s(part) for part in parts if part.is_pause_known), default=LONG_PAUSE_S)
+    return facts.now - next(joins, 0.0) < pause_s
 
 
 def _stuck_without_members(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionFacts, ...]]:

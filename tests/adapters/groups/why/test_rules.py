@@ -184,6 +184,23 @@ def test_restarted_consumer_is_stuck_only_once_its_first_commit_is_overdue(joine
     assert [each.cause for each in found] == [LagCause.STUCK_RECORD] * is_stuck
 
 
+def test_second_restart_does_not_excuse_a_stall_again() -> None:
+    stuck = part(end=900, moves=commits(60, 1, 240, NOW - 700), unread=unread(240, 700))
+    first_return = (Roster(NOW - 650, {}), Roster(NOW - 400, {"crashed-id": "reader"}))
+    second_return = (Roster(NOW - 320, {}), Roster(NOW - 20, {stuck.owner.id: "reader"}))
+
+    assert only(group(stuck, rosters=first_return + second_return)).cause is LagCause.STUCK_RECORD
+
+
+def test_restart_does_not_move_the_blame_from_a_quiet_partition_to_a_busy_one() -> None:
+    known = {"owner": member("reader", 0, 1), "seen_from": NOW - 4_000}
+    quiet = part(0, end=12, moves=commits(60, 1 / 60, 600, NOW - 430), unread=unread(10, 371), **known)
+    busy = part(1, end=900, moves=commits(5, 1, 240, NOW - 370), unread=unread(240, 369), **known)
+    rosters = (Roster(NOW - 70, {}), Roster(NOW - 60, {quiet.owner.id: "reader"}))
+
+    assert only(group(quiet, busy, rosters=rosters)).partition == 0
+
+
 def test_outage_that_was_observed_still_excuses_the_partition_that_is_read_second() -> None:
     waiting = part(1, end=900, moves=commits(5, 1, 240, NOW - 620), unread=unread(240, 620))
     moves = (*commits(5, 1, 240, NOW - 620), OffsetMove(NOW - 2, 840))
