@@ -60,13 +60,15 @@ class Real:
         assert ran.returncode == 0, ran.stdout + ran.stderr
         return ran.stdout
 
-    def refused(self, code: int, *words: str) -> str:
-        """Run a command that must fail with this exit code and a one-line error, and return that line."""
+    def refused(self, code: int, *words: str, progress: str | None = None) -> str:
+        """Run a command that must fail with this exit code and a one-line error, and return that line.
+
+        Lines that start with `progress` are not errors.
+        """
         ran = self.ktui(*words)
         assert ran.returncode == code, ran.stdout + ran.stderr
-        error_lines = [
-            line for line in ran.stderr.splitlines() if not line.startswith(("ktui: note:", "ktui: risk:"))
-        ]
+        others = ("ktui: note:", "ktui: risk:", *filter(None, [progress]))
+        error_lines = [line for line in ran.stderr.splitlines() if not line.startswith(others)]
         assert len(error_lines) == 1, ran.stderr
         return error_lines[0]
 

@@ -369,9 +369,8 @@ def test_restore_exits_4_when_the_cluster_becomes_unreachable(
 ) -> None:
     proxy.cut(ApiKey.PRODUCE, stays_dark=True)
     words = ("topic", "restore", file, "--as", f"{large}-copy", *EVERYTHING)
-    ran = real.ktui(*words, "--timeout", "3")  # The retries take long enough for a line of progress.
-    assert ran.returncode == 4, ran.stderr
-    assert ran.stderr.count("stopped with 0 of 6,000 records") == 1, ran.stderr
+    # The retries take long enough to print a progress line.
+    assert "0 of 6,000 records" in real.refused(4, *words, "--timeout", "3", progress="ktui: Restoring ")
     proxy.light()
     assert committed(real, large, f"{large}-copy") < 0
     assert "not empty" in real.refused(3, *words)
