@@ -32,7 +32,7 @@ def documented_config(pager: Webhook) -> str:
         r"^ +route:\n(?: +.+\n)+", (ROOT / "docs/guide/monitoring.md").read_text(), re.MULTILINE
     )
     assert found is not None
-    return textwrap.dedent(found[0]).replace("127.0.0.1:8080", pager.place)
+    return textwrap.dedent(found[0]).replace("127.0.0.1:8080", pager.address)
 
 
 class Outage:
